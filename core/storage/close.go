@@ -52,7 +52,7 @@ func (l *Log) Close(done func(error)) {
 // index, and an empty file that stays empty needs no fsync of its own.
 //
 // A killed process may have emptied the file only in the page cache. If a power loss brings its
-// entries back, the last one points at no batch, and loadLast recovers the segment.
+// entries back, the last one points at no batch, and recovery walks the segment.
 func closeIndexes(l *Log, done func(error)) {
 	g := l.active
 	if len(g.index.entries) > 0 {

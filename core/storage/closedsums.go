@@ -57,32 +57,6 @@ func (d *LogDir) readClosedSums(done func(error)) {
 	d.readOffsets(closedSumsFile, &d.closedSums, done)
 }
 
-// isAsClosed reports whether the last segment of a cleanly closed log is unchanged, as far as that
-// is known. If so, the snapshot at its end must be unchanged too.
-func (p *opener) isAsClosed(g *segment) bool {
-	l := p.log
-	if l.home == nil {
-		return true
-	}
-	sums, isKnown := l.home.closedSums[l.partition]
-	if isKnown && sums>>32 != l.activeSum(g, g.size) {
-		l.reportFile(l.pathOf(g.base, logSuffix), errNotAsClosed)
-		// The manifest has no first batch to tell an empty segment from another log's.
-		wasEmpty := sums>>32 == l.activeSum(g, 0) && max(p.o.RecoveryPoint, p.o.HighWatermark) <= g.base
-		g.isForeign = g.isForeign || wasEmpty
-		return false
-	}
-	l.lastSnapshot = snapshotSum{p.expect, uint32(sums)}
-	return true
-}
-
-// reportLateEpochs is for an epoch checkpoint that begins after the log. Only a crash explains it.
-func (p *opener) reportLateEpochs() {
-	if l := p.log; l.home != nil && p.o.Clean && l.home.closedSums[l.partition] != 0 {
-		l.reportFile(l.path(epochFile), errors.New("its epochs begin after the log's first batch"))
-	}
-}
-
 // compareClosedSums notes whether the last segment of a cleanly closed log has changed, as far as
 // that is known. If it has not, the snapshot at its end must be unchanged too.
 func (r *logReader) compareClosedSums(g *segment, tail *recovery.Tail) {

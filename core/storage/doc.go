@@ -25,12 +25,12 @@
 // # Corruption
 //
 // One Walker divides a segment into valid batches, corrupt ranges and torn writes. Log recovery
-// (recoverywalk.go), the inspection (inspect.go), the scrubber and lockstepd verify feed it. Reads
+// (recoveryruns.go), the inspection (inspect.go), the scrubber and lockstepd verify feed it. Reads
 // avoid the corrupt ranges until a repair has replaced them (corruption.go, repair.go).
 //
 // Recovery takes corruption for a torn write only from the recovery point on, and only if a length
-// exceeds the file or the batch has a sector's share of zeros. See segmentRecovery for the other
-// ranges at which it cuts the log.
+// exceeds the file or the batch has a sector's share of zeros. The table in core/internal/recovery
+// has the other cases in which it cuts the log.
 //
 // # Limits of validation
 //

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/invariant"
-	"github.com/lockstep/lockstep/core/record"
 )
 
 // After a crash, recovery always reads the last segment and takes its epochs from the batches. So
@@ -49,6 +48,13 @@ func (c *epochCheckpoint) covered(offset int64) int64 {
 
 // HasDeferredEpochs reports whether the epoch checkpoint may lack epochs of the last segment.
 func (l *Log) HasDeferredEpochs() bool { return len(l.checkpoint.lacks) > 0 }
+
+// UncheckedEpoch returns where the log's last epoch starts, and whether the log is as it was
+// opened. No CRC covers the last batch's epoch, and only a later batch can confirm it.
+func (l *Log) UncheckedEpoch() (start int64, isUnchecked bool) {
+	start = l.epochs.latest().Start
+	return start, l.generation == 0 && start < l.next && l.next == l.openedEnd
+}
 
 // mayDeferEpochs is false for the metadata log, and for a log that may be tiered: that one deletes
 // remote segments by its checkpointed log start, which therefore must not lag.
@@ -100,10 +106,10 @@ func (l *Log) writeEpochFile(epochs epochCache, done func(error)) {
 
 // deferEpochs defers the write of the recovered epochs if the file only lacks some of the last
 // segment, and reports whether it did.
-func (p *opener) deferEpochs() bool {
-	l, n := p.log, len(p.stored)
-	all, isUnread := l.epochs.entries, p.stored == nil && p.has(epochFile)
-	if !l.mayDeferEpochs() || isUnread || n > len(all) || !slices.Equal(all[:n], p.stored) {
+func (p *opener) deferEpochs(stored []EpochEntry) bool {
+	l, n := p.log, len(stored)
+	all, isUnread := l.epochs.entries, stored == nil && p.names.has(epochFile)
+	if !l.mayDeferEpochs() || isUnread || n > len(all) || !slices.Equal(all[:n], stored) {
 		return false
 	}
 	from := l.next
@@ -115,22 +121,6 @@ func (p *opener) deferEpochs() bool {
 	}
 	l.checkpoint.lackFrom(from)
 	return true
-}
-
-// assignEpoch adds a recovered batch's epoch to the cache, and reports whether that changed it. A
-// new epoch starts where the log ended, as in noteEpoch. But a repair may have left a gap below the
-// log start, and only the checkpoint has the epochs of that gap.
-func (p *opener) assignEpoch(b *record.Header) (changed bool) {
-	epochs, start := &p.log.epochs, p.expect
-	if gapEnd := min(b.BaseOffset, p.o.LogStartOffset); start < gapEnd {
-		for _, e := range p.stored {
-			isInGap := start <= e.Start && e.Start <= gapEnd
-			if isInGap && epochs.latest().Epoch < e.Epoch && e.Epoch <= b.LeaderEpoch {
-				start, changed = e.Start, epochs.assign(e.Epoch, e.Start)
-			}
-		}
-	}
-	return epochs.assign(b.LeaderEpoch, start) || changed
 }
 
 // writeEpochsSoon gives the deferred write to the directory's epochWriter.

@@ -234,7 +234,7 @@ func (l *Log) saved() saved {
 		return l.tier.before
 	}
 	covered := l.checkpoint.covered
-	// Recovery also keeps a corrupt batch whose last offset is the recovery point: see durableEnd.
+	// Recovery also keeps a corrupt batch whose last offset is the recovery point.
 	recoveryPoint := min(l.recoveryPoint, max(0, covered(l.recoveryPoint+1)-1))
 	s := saved{recoveryPoint, covered(l.durableStart()), l.highWatermark, l.CleanedUpTo(), 0}
 	s.generation = l.manifest.checkpointed()

@@ -87,9 +87,10 @@ func (absentFile) Retain() {}
 // Close implements disk.File.
 func (absentFile) Close() {}
 
-// read completes r.found.
-func (r *logReader) read(done func(error)) {
+// read completes r.found for a directory that has some names.
+func (r *logReader) read(names fileNames, done func(error)) {
 	l, o := r.log, r.o
+	r.names = names
 	l.snapshots, l.incomplete.marks = r.names.offsets(snapshotSuffix), r.names.offsets(reindexSuffix)
 	r.found = recovery.Findings{
 		IsNew: len(r.names) == 0, IsMetadata: l.partition == event.MetadataPartition,

@@ -10,6 +10,10 @@ import (
 
 // The steps with which a logReader reads batches.
 
+// inlineTailBytes is the size up to which a log's end is checked on the loop. A start reads the end
+// of every log, and the hand-over to another goroutine would cost more than such a check.
+const inlineTailBytes = 16 << 10
+
 // readTail reads the last segment of a cleanly closed log, from its last index entry on.
 func (r *logReader) readTail(next func(error)) {
 	if !r.scope.IsTrusted || len(r.all) == 0 {

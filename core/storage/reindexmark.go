@@ -12,18 +12,6 @@ import "slices"
 
 const reindexSuffix = ".reindex"
 
-// readReindexMarks has the transaction indexes made again from the first mark on.
-func (p *opener) readReindexMarks(next func(error)) {
-	l := p.log
-	for _, name := range p.names {
-		if offset, ok := parseFileName(name, reindexSuffix); ok {
-			l.incomplete.marks = append(l.incomplete.marks, offset)
-			p.reindex = min(p.reindex, l.segments.floorOrFirst(offset).base)
-		}
-	}
-	next(nil)
-}
-
 // saveMark makes a mark durable if the states are incomplete. It precedes any write of an index.
 func (x *incomplete) saveMark(l *Log, done func(error)) {
 	if !x.is || len(x.marks) > 0 && slices.Min(x.marks) <= x.from {

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"math"
 	"path"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/recovery"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 )
@@ -22,8 +22,6 @@ import (
 type setAside struct {
 	folder  string // its name; "" as long as nothing is kept
 	records int64
-	offset  int64 // where the log was cut
-	why     string
 }
 
 const (
@@ -31,24 +29,32 @@ const (
 	damagedSuffix = ".damaged" // of the bytes that are no batches
 )
 
-// because notes why the log was cut; the first reason is the reason.
-func (a *setAside) because(format string, args ...any) {
-	if a.why == "" {
-		a.why = fmt.Sprintf(format, args...)
+// whyAside says why the log was cut, for an operator.
+func (p *opener) whyAside() string {
+	cut, end := p.plan.Cut, p.plan.BatchesEnd
+	if cut == nil {
+		return fmt.Sprintf("the log ends at offset %d, but %s has the log start offset %d", end,
+			logStartFile, p.o.LogStartOffset)
 	}
+	name := fileName(p.all[cut.Segment].base, logSuffix)
+	if cut.Run < 0 {
+		return fmt.Sprintf("%s does not follow offset %d", name, end)
+	}
+	s := &p.walks[cut.Segment].invalid[cut.Run].span
+	return fmt.Sprintf("%s is corrupt at byte %d: %v", name, s.Pos, s.Problem)
 }
 
-// tell says what was kept, if anything was.
-func (a *setAside) tell(l *Log) {
+// tellAside says what was kept, if anything was.
+func (p *opener) tellAside() {
+	l, a := p.log, &p.aside
 	if a.folder == "" {
 		return
 	}
-	folder := l.path(a.folder)
-	if l.home != nil {
-		folder = path.Join(l.home.Path, folder)
-	}
-	l.env.Event.Emit(&event.Event{Kind: event.RecordsSetAside, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1,
-		Offset: a.offset, Len: a.records, Note: a.why + "; copied to " + folder})
+	l.env.Event.Emit(&event.Event{
+		Kind: event.RecordsSetAside, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1,
+		Offset: int64(p.plan.BatchesEnd), Len: a.records,
+		Note: p.whyAside() + "; copied to " + l.fullPath(l.path(a.folder)),
+	})
 }
 
 // open makes the folder for the first copy.
@@ -65,51 +71,38 @@ func (a *setAside) open(p *opener, next func(error)) {
 			}
 		}
 	}
-	a.folder, a.offset = damagedPrefix+strconv.Itoa(last+1), p.expect
+	a.folder = damagedPrefix + strconv.Itoa(last+1)
 	l := p.log
 	steps(next,
 		func(next func(error)) { l.env.Disk.Mkdir(l.path(a.folder), next) },
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 }
 
-// piece is a part of a file: valid batches that follow each other, or other bytes.
-type piece struct {
-	pos, end int64
-	from, to int64 // its offsets
-	kind     SpanKind
-	records  int64
-}
-
-// addPiece appends the next span of a file to its pieces.
-func addPiece(all []piece, s *Span) []piece {
-	isValid := s.Kind == SpanValid
-	if n := len(all); n == 0 || (all[n-1].kind == SpanValid) != isValid {
-		all = append(all, piece{pos: s.Pos, from: s.From, to: s.From, kind: s.Kind})
+// piecesOf joins the valid runs that follow each other, and likewise the others.
+func piecesOf(runs []recovery.Run) (all []recovery.Run) {
+	for _, r := range runs {
+		n := len(all)
+		if n == 0 || (all[n-1].Kind == recovery.Valid) != (r.Kind == recovery.Valid) {
+			all = append(all, r)
+			continue
+		}
+		all[n-1].End = r.End
+		all[n-1].Records += r.Records
 	}
-	last := &all[len(all)-1]
-	if isValid && s.Header.IsLegacy() { // a compressed message set does not state its count
-		last.records += s.To - last.to
-	} else if isValid {
-		last.records += int64(s.Header.Count)
-	}
-	last.end, last.to = s.End, s.To
 	return all
 }
 
-func isWorthKeeping(all []piece) bool {
-	return slices.ContainsFunc(all, func(p piece) bool { return p.kind != SpanTorn })
-}
-
-// saveTail copies the pieces that recovery cuts off a segment.
-func (p *opener) saveTail(g *segment, next func(error)) {
-	if !isWorthKeeping(p.tail) {
+// saveRuns copies the runs that recovery cuts off a segment.
+func (p *opener) saveRuns(g *segment, runs []recovery.Run, next func(error)) {
+	all := piecesOf(runs)
+	if len(all) == 0 {
 		next(nil)
 		return
 	}
 	steps(next,
 		func(next func(error)) { p.aside.open(p, next) },
 		func(next func(error)) {
-			sequence(len(p.tail), func(i int, next func(error)) { p.copyPiece(g, &p.tail[i], next) }, next)
+			sequence(len(all), func(i int, next func(error)) { p.copyPiece(g, &all[i], next) }, next)
 		},
 		func(next func(error)) { p.log.env.Disk.SyncDir(p.log.path(p.aside.folder), next) })
 }
@@ -118,14 +111,14 @@ func (p *opener) saveTail(g *segment, next func(error)) {
 func (p *opener) saveSegment(g *segment, next func(error)) {
 	l, o := p.log, p.walkOptions(g, g.size)
 	o.End, o.CompactedBelow, o.identity = NoEnd, math.MaxInt64, identity{}
-	var found []piece
-	p.walk(g, o, func(s *Span) bool { found = addPiece(found, s); return true }, func(err error) {
-		if err != nil || !isWorthKeeping(found) {
+	var found []recovery.Run
+	p.walk(g, o, func(s *Span) bool { found = addRun(found, s); return true }, func(err error) {
+		if err != nil || !recovery.IsWorthACopy(found) {
 			next(err)
 			return
 		}
 		for _, s := range found {
-			p.aside.records += s.records
+			p.aside.records += s.Records
 		}
 		name := fileName(g.base, logSuffix)
 		steps(next,
@@ -137,37 +130,36 @@ func (p *opener) saveSegment(g *segment, next func(error)) {
 	})
 }
 
-// saveStale keeps the segments of a log that was closed properly and ends before its log start: the checkpoint of that is
-// wrong. After a crash it need not be: the log's end was not synced, or the log was to begin anew.
-func (p *opener) saveStale(all []*segment, next func(error)) {
-	if !p.o.Clean {
+// saveAll keeps the segments of a log that begins again, if the plan says so.
+func (p *opener) saveAll(all []*segment, next func(error)) {
+	if !p.plan.SetsAllAside {
 		next(nil)
 		return
 	}
-	p.aside.because("the log ends at offset %d, but %s has the log start offset %d", p.expect, logStartFile, p.o.LogStartOffset)
 	sequence(len(all), func(i int, next func(error)) { p.saveSegment(all[i], next) }, next)
 }
 
 // copyPiece copies a part of a segment to a file of its own. Unreadable sectors become zeros.
-func (p *opener) copyPiece(g *segment, part *piece, done func(error)) {
+func (p *opener) copyPiece(g *segment, part *recovery.Run, done func(error)) {
 	suffix := damagedSuffix
-	if part.kind == SpanValid {
+	if part.Kind == recovery.Valid {
 		suffix = logSuffix
-		p.aside.records += part.records
+		p.aside.records += part.Records
 	}
-	name := path.Join(p.log.path(p.aside.folder), fileName(part.from, suffix))
+	name := path.Join(p.log.path(p.aside.folder), fileName(int64(part.From), suffix))
 	p.log.env.Disk.Open(name, func(to disk.File, _ int64, err error) {
 		if err != nil {
 			done(err)
 			return
 		}
-		size, most := part.end-part.pos, scanBytes(p.log.env)
+		size, most := int64(part.End-part.Pos), scanBytes(p.log.env)
 		buf := make([]byte, min(most, size))
 		copyChunk := func(i int, next func(error)) {
 			at := int64(i) * most
+			from := int64(part.Pos) + at
 			chunk := buf[:min(most, size-at)]
 			steps(next,
-				func(next func(error)) { readAround(uncachedFile{g.file}, chunk, part.pos+at, next) },
+				func(next func(error)) { readAround(uncachedFile{g.file}, chunk, from, next) },
 				func(next func(error)) { to.WriteAt([][]byte{chunk}, at, next) })
 		}
 		steps(func(err error) { to.Close(); done(err) },

@@ -2,34 +2,60 @@ package storage
 
 import (
 	"math"
-	"strings"
+	"slices"
 
 	"github.com/lockstep/lockstep/disk"
 )
 
-// finishSwaps goes on with a swap that a crash interrupted after its log file had become a .swap: what it replaces is removed, and
-// it takes its name. Its indexes are made anew.
-func (p *opener) finishSwaps(next func(error)) {
-	var swaps []int64
-	for _, name := range p.names {
-		if plain, is := strings.CutSuffix(name, swapSuffix); is {
-			if base, ok := parseFileName(plain, logSuffix); ok {
-				swaps = append(swaps, base)
-			}
-		}
-	}
-	if len(swaps) == 0 {
-		next(nil)
-		return
-	}
-	steps(next,
-		func(next func(error)) {
-			sequence(len(swaps), func(i int, next func(error)) { p.finishSwap(swaps[i], next) }, next)
-		},
-		p.list)
+// interruptedSwaps ends the swaps that a crash has interrupted after a log file became a .swap.
+// Until then the directory does not show which segments the log has.
+type interruptedSwaps struct {
+	job
+	names fileNames // of the directory; after end, without these swaps
 }
 
-func (p *opener) finishSwap(base int64, next func(error)) {
+// end removes what each swap replaces, and gives it its name. Recovery makes its indexes again.
+func (p *interruptedSwaps) end(done func(error)) {
+	var swaps []int64
+	steps(done, p.list, p.dropSplits,
+		func(next func(error)) {
+			swaps = p.names.offsets(logSuffix + swapSuffix)
+			sequence(len(swaps), func(i int, next func(error)) { p.finishSwap(swaps[i], next) }, next)
+		},
+		func(next func(error)) {
+			if len(swaps) == 0 {
+				next(nil)
+				return
+			}
+			p.list(next)
+		})
+}
+
+func (p *interruptedSwaps) list(next func(error)) {
+	p.log.env.Disk.List(p.log.dir, func(names []string, err error) {
+		p.names = names
+		next(err)
+	})
+}
+
+// dropSplits removes the parts of a segment that Kafka was splitting. While one of them is still a
+// .cleaned, the later ones that are a .swap do not make up for the segment.
+func (p *interruptedSwaps) dropSplits(next func(error)) {
+	unfinished := p.names.offsets(logSuffix + cleanedSuffix)
+	var parts []string
+	p.names = slices.DeleteFunc(p.names, func(name string) bool {
+		base, isSwap := parseFileName(name, logSuffix+swapSuffix)
+		isPart := isSwap && len(unfinished) > 0 && base >= unfinished[0]
+		if isPart {
+			parts = append(parts, p.log.path(name))
+		}
+		return isPart
+	})
+	remove := func(i int, next func(error)) { removeFile(p.log.env.Disk, parts[i], next) }
+	sequence(len(parts), remove, next)
+}
+
+func (p *interruptedSwaps) finishSwap(base int64, next func(error)) {
 	l := p.log
 	var gone []int64
 	name := l.pathOf(base, logSuffix)
@@ -51,7 +77,7 @@ func (p *opener) finishSwap(base int64, next func(error)) {
 }
 
 // basesBetween lists the segments of which there are files, with bases in [from, to), from itself in any case.
-func (p *opener) basesBetween(from, to int64) []int64 {
+func (p *interruptedSwaps) basesBetween(from, to int64) []int64 {
 	all := []int64{from}
 	for _, name := range p.names {
 		if base, ok := parseFileName(name, logSuffix); ok && base > from && base < to {
@@ -62,7 +88,7 @@ func (p *opener) basesBetween(from, to int64) []int64 {
 }
 
 // endOfFile is where the batches in a file end that are written as a segment from base on.
-func (p *opener) endOfFile(name string, base int64, done func(end int64, err error)) {
+func (p *interruptedSwaps) endOfFile(name string, base int64, done func(end int64, err error)) {
 	l := p.log
 	l.env.Disk.Open(name, func(f disk.File, size int64, err error) {
 		if err != nil {

@@ -1,13 +1,10 @@
 package storage
 
 import (
-	"cmp"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"math"
-	"slices"
 
+	"github.com/lockstep/lockstep/core/internal/recovery"
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -180,51 +177,9 @@ func (l *Log) writeAbortedAs(g *segment, suffix string, done func(error)) {
 	rewriteFile(l.env.Disk, l.pathOf(g.base, txnIndexSuffix, suffix), content, done)
 }
 
-// readAborted takes the transaction indexes of the segments that the opener trusts. A damaged one is made anew, as are those after it.
-func (p *opener) readAborted(next func(error)) {
-	l := p.log
-	all := l.segments.all()
-	sequence(len(all), func(i int, next func(error)) {
-		g := all[i]
-		if g.base >= p.reindex {
-			g.aborted.entries = nil // loadLast may have read them
-		}
-		if g.base >= p.reindex || g == p.loadedLast {
-			next(nil)
-			return
-		}
-		p.readAbortedOf(g, next)
-	}, next)
-}
-
-func (p *opener) readAbortedOf(g *segment, next func(error)) {
-	l, x, name := p.log, &g.aborted, p.log.pathOf(g.base, txnIndexSuffix)
-	if !x.exists {
-		if checkSum(&g.sums.aborted, nil) != nil {
-			l.reportFile(name, errMissing)
-			p.reindex = min(p.reindex, g.base)
-		}
-		next(nil)
-		return
-	}
-	l.readDerived(name, func(b []byte) error {
-		entries, err := parseAborted(b, g.base)
-		if err = cmp.Or(err, checkSum(&g.sums.aborted, b)); err == nil {
-			x.entries, x.stored = entries, len(entries)
-			l.mayBeUnmarked = l.mayBeUnmarked || slices.ContainsFunc(entries, AbortedTxn.isUnmarked)
-		}
-		return err
-	}, func(err error) {
-		if errors.Is(err, ErrCorrupt) {
-			p.reindex, err = min(p.reindex, g.base), nil
-		}
-		next(err)
-	})
-}
-
 // keepAborted takes a transaction found by the walk that derives the producer states.
 func (p *opener) keepAborted(t AbortedTxn) {
-	if t.LastOffset >= p.reindex {
+	if recovery.Offset(t.LastOffset) >= p.plan.ReindexFrom {
 		x := &p.log.segments.floor(t.LastOffset).aborted
 		x.entries = append(x.entries, t)
 		p.log.mayBeUnmarked = p.log.mayBeUnmarked || t.isUnmarked()
@@ -233,10 +188,6 @@ func (p *opener) keepAborted(t AbortedTxn) {
 
 // writeAborted stores the transaction indexes that were made anew.
 func (p *opener) writeAborted(next func(error)) {
-	if p.reindex == math.MaxInt64 {
-		next(nil)
-		return
-	}
-	all := p.log.segments.from(p.reindex)
+	all := p.log.segments.from(int64(p.plan.ReindexFrom))
 	sequence(len(all), func(i int, next func(error)) { p.log.rewriteAborted(all[i], next) }, next)
 }

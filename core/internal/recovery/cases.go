@@ -130,10 +130,7 @@ var table = [...]row{
 }
 
 // Cases is a set of rows of the table.
-type Cases uint32
-
-// All has every case.
-const All Cases = 1<<len(table) - 1
+type Cases uint64
 
 // match returns the row that answers a question, or nil. It adds that row to the set.
 func (c *Cases) match(q question, f *facts) *row {

@@ -38,16 +38,16 @@ type Plan struct {
 // Kept is the plan for a segment that stays.
 type Kept struct {
 	Size        Size
-	BuildsIndex bool // it is not walked, and its index files are bad
+	BuildsIndex bool // its index files are bad, and no reading has made them again
+	// WritesIndex says that the indexes of the reading are sealed and written. A segment with a
+	// corrupt range takes no more appends, even if it is the last one.
+	WritesIndex bool
 
 	// The other fields are for a walked segment.
 	IsWalked bool
 	Runs     int // how many of its runs stay
 	End      Offset
 	Corrupt  []Range
-	// IsSealed says that its indexes are written. A last segment with a corrupt range is sealed
-	// too, because an append to a partly written bad sector would fail.
-	IsSealed bool
 }
 
 // Range is a corrupt run that stays in the log.
@@ -61,6 +61,11 @@ type Cut struct {
 	Segment int
 	Run     int   // the first one that goes; -1: the whole segment goes
 	Aside   []Run // the runs of that segment to keep a copy of; none if they are all torn
+}
+
+// IsWorthACopy reports whether runs that leave a log are more than an interrupted write.
+func IsWorthACopy(runs []Run) bool {
+	return slices.ContainsFunc(runs, func(r Run) bool { return r.Kind != Torn })
 }
 
 // decision is a Plan in the making.
@@ -78,7 +83,8 @@ func Decide(f *Findings) Plan {
 		case i < d.First:
 			d.Kept = append(d.Kept, Kept{Size: g.Size, BuildsIndex: g.HasBadIndex})
 		case d.IsTrusted:
-			d.Kept, d.End.Offset = append(d.Kept, Kept{Size: g.Size}), f.Tail.End
+			d.Kept = append(d.Kept, Kept{Size: g.Size, WritesIndex: g.HasBadIndex})
+			d.End.Offset = f.Tail.End
 		case i > d.First && d.cutsBefore(g):
 			d.Cut = &Cut{Segment: i, Run: -1}
 		default:
@@ -112,7 +118,7 @@ func (d *decision) takeSegment(i int) {
 			kept.Corrupt = append(kept.Corrupt, Range{j, d.End.Offset})
 		} else {
 			d.Cut = &Cut{Segment: i, Run: j}
-			if slices.ContainsFunc(g.Runs[j:], func(r Run) bool { return r.Kind != Torn }) {
+			if IsWorthACopy(g.Runs[j:]) {
 				d.Cut.Aside = g.Runs[j:]
 			}
 			break
@@ -120,7 +126,7 @@ func (d *decision) takeSegment(i int) {
 		kept.Runs, kept.Size = j+1, Size(g.Runs[j].End)
 	}
 	kept.End = d.End.Offset
-	kept.IsSealed = len(kept.Corrupt) > 0 || d.Cut == nil && i < len(d.f.Segments)-1
+	kept.WritesIndex = len(kept.Corrupt) > 0 || d.Cut == nil && i < len(d.f.Segments)-1
 	d.Kept = append(d.Kept, kept)
 }
 
