@@ -103,9 +103,9 @@ func foresee(o *options) (*forecast, int) {
 	overridden, unsupported := takeover.Check(cfg)
 	f.Warnings = append(f.Warnings, overridden...)
 	if err = errors.Join(err, unsupported, missing); err == nil { // the trial would repeat these
-		var offline []string
-		offline, err = trialstart.Node(cfg)
-		f.Warnings = append(f.Warnings, offline...)
+		var atStart []string
+		atStart, err = trialstart.Node(cfg)
+		f.Warnings = append(f.Warnings, atStart...)
 	}
 	err = errors.Join(err, malformed, checkPorts(cfg), unreadable)
 	if f.Starts = err == nil; !f.Starts {

@@ -65,6 +65,7 @@ func runVerify(args []string, stdout, stderr io.Writer) int {
 		return usageError(stderr, err)
 	}
 	report.AtStart, report.NotStarted = started.AtStart, started.NotStarted
+	report.Recoveries = started.Recoveries
 	report.Errors = append(report.Errors, started.Errors...)
 	return concludeVerify(report, repair, *asJSON, stdout, stderr)
 }
@@ -140,6 +141,11 @@ func verifyText(r *verify.Report) string {
 	}
 	for _, f := range r.AtStart {
 		fmt.Fprintln(&b, "at start:", safetext.Line(f.Problem+". "+f.Effect))
+	}
+	for _, recovery := range r.Recoveries {
+		if recovery.TruncatedBytes > 0 {
+			fmt.Fprintln(&b, "recovery:", safetext.Line(recovery.String()))
+		}
 	}
 	for _, why := range r.NotStarted {
 		fmt.Fprintln(&b, "only records checked:", safetext.Line(why))

@@ -24,9 +24,10 @@ func tryStart(r *verify.Report, dir string) {
 		return
 	}
 	isWhole := isSameFile(dir, root)
-	found, err := trialstart.Run(r.AtStart, root, func(name string) bool {
+	found, recoveries, err := trialstart.Run(r.AtStart, root, func(name string) bool {
 		return isWhole && strings.Contains(name, "-") || isSameFile(dir, filepath.Join(root, name))
 	})
+	r.Recoveries = append(r.Recoveries, recoveries...)
 	if r.AtStart = found; errors.Is(err, trialstart.ErrInUse) {
 		r.NotStarted = append(r.NotStarted, fmt.Sprintf("%s: %v", dir, err))
 	} else if err != nil {

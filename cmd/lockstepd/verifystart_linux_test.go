@@ -145,6 +145,12 @@ func TestVerifyAcceptsRunningAndKilledNodes(t *testing.T) {
 	mustSucceed(t, err)
 	write(t, last, string(content)+string(content[:70])) // a torn write
 	expectNoFinding(t, p.data())
+	const forecast = topic + "-0 (crash, torn-write): a start truncates 70 bytes"
+	expectRun(t, exitOK, forecast, "verify", p.data())
+	f, _ := checked(t, "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0\nlog.dirs="+p.data())
+	if !strings.Contains(strings.Join(f.Warnings, "\n"), forecast) {
+		t.Errorf("check says %+v", f)
+	}
 }
 
 func TestOperatorAcceptsTheLossOfASegment(t *testing.T) {

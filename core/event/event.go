@@ -367,6 +367,8 @@ type Event struct {
 	Note      string // Build it without cost on hot paths: a constant, or empty
 	// Batch is the bytes of an appended batch, for checkers. Valid during Emit only; not in the text form.
 	Batch []byte
+	// Cases names what a Recovered log was like, such as "crash, torn-write". Not in the text form.
+	Cases string
 
 	// The fields below are zero except in events of groups, transactions and topics.
 	Group           string

@@ -365,7 +365,7 @@ func (p *opener) finish(next func(error)) {
 	l.settled = plan.IsTrusted && plan.Lost == 0 && hasSnapshot
 	l.env.Event.Emit(&event.Event{
 		Kind: event.Recovered, Partition: l.partition, TopicID: l.topicID, Peer: -1,
-		Epoch: l.LatestEpoch(), Offset: l.next, Len: int64(plan.Lost),
+		Epoch: l.LatestEpoch(), Offset: l.next, Len: int64(plan.Lost), Cases: plan.Cases.String(),
 	})
 	next(nil)
 }

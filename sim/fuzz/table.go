@@ -47,6 +47,7 @@ type Summary struct {
 	Compared        map[string]int64    `json:"compared"`             // comparisons, by checker
 	ComparedIn      map[string]int64    `json:"comparedIn"`           // seeds with a comparison, by checker
 	BoundsApplied   int                 `json:"boundsApplied"`        // seeds; see run.Stats
+	RecoveryCases   map[string]int64    `json:"recoveryCases"`        // seeds; see run.Stats
 	Violations      map[string]uint64   `json:"violationsByPromise"`
 	Coverage        *CoverageJSON       `json:"coverage"`
 	Unreached       Unreached           `json:"unreached"`
@@ -81,7 +82,7 @@ func (f *Fuzz) Summary() *Summary {
 		Elections: s.Elections, QuorumElections: s.QuorumElections, ISRChanges: s.ISRChanges, Truncations: s.Truncations,
 		RecordsAcked: s.Acked, RecordsRead: s.Read, ExpectedLosses: s.Losses, Excuses: s.Excuses, Violations: f.Broken, Failures: f.Failures, Coverage: f.Coverage.JSON(), Novelty: f.Novelty.JSON(),
 		Compared:   s.Compared,
-		ComparedIn: s.ComparedIn, BoundsApplied: s.BoundsApplied,
+		ComparedIn: s.ComparedIn, BoundsApplied: s.BoundsApplied, RecoveryCases: s.RecoveryCases,
 		Unreached:   unreachedOf(s),
 		Exemptions:  s.Exemptions,
 		WallSeconds: wall, EventsPerSecond: float64(f.ran.Events) / wall, SimPerSecond: f.ran.Simulated.Seconds() / wall,

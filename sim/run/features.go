@@ -117,6 +117,7 @@ type sightings struct {
 	kinds    [event.NumKinds]uint32
 	isr      map[event.Partition]int // its size, as last committed
 	features [NumFeatures]bool
+	cases    map[string]int64 // see Stats.RecoveryCases
 }
 
 // see is called for every event.
@@ -130,6 +131,7 @@ func (s *sightings) see(e *event.Event) {
 		s.saw(EligibleReplicas, elr != "" && elr[0] != ' ')
 	case event.Recovered:
 		s.saw(TornTails, e.Len > 0)
+		s.seeCases(e.Cases)
 	case event.RaftBecame:
 		s.saw(QuorumElections, e.Note == "leader")
 		s.saw(Prevotes, e.Note == "prospective")
@@ -158,6 +160,15 @@ func (s *sightings) seeNote(kind string) {
 }
 
 func (s *sightings) saw(f Feature, yes bool) { s.features[f] = s.features[f] || yes }
+
+func (s *sightings) seeCases(names string) {
+	if s.cases == nil {
+		s.cases = map[string]int64{}
+	}
+	for name := range strings.SplitSeq(names, ", ") {
+		s.cases[name] = 1
+	}
+}
 
 func (s *sightings) seeISR(e *event.Event) {
 	if s.isr == nil {

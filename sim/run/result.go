@@ -86,6 +86,8 @@ type Stats struct {
 
 	// Thresholds counts the runs in which the core read a lowered threshold, by its name.
 	Thresholds map[string]int64 `json:"thresholds,omitempty"`
+	// RecoveryCases counts the runs in which a log was opened with a case, by the case's name.
+	RecoveryCases map[string]int64 `json:"recoveryCases,omitempty"`
 	// ComparedIn counts the runs in which each checker compared something. Only a sum has it.
 	ComparedIn map[string]int64 `json:"comparedIn,omitempty"`
 	// BoundsApplied counts the runs in which all availability bounds applied at some time after the
@@ -154,6 +156,12 @@ func (s *Stats) Add(o *Stats) {
 	}
 	for name, n := range o.Thresholds { // order: sums
 		s.Thresholds[name] += n
+	}
+	if s.RecoveryCases == nil {
+		s.RecoveryCases = map[string]int64{}
+	}
+	for name, n := range o.RecoveryCases { // order: sums
+		s.RecoveryCases[name] += n
 	}
 	s.addComparedIn(o)
 	s.BoundsApplied += o.BoundsApplied

@@ -254,6 +254,7 @@ func (r *run) finish(wall time.Duration) {
 		r.chaos.StopBackups()
 	}
 	s.Features = r.sightings.used(&r.schedule.Options)
+	s.RecoveryCases = r.sightings.cases
 	r.result.Behaviours = r.behaviours.seen
 	if r.clients != nil {
 		s.take(&r.clients.Counts)

@@ -24,6 +24,7 @@ type summary struct {
 	Verdict string
 	// BoundsApplied counts the seeds that had all availability bounds after their last change.
 	Seeds, BoundsApplied int
+	RecoveryCases        map[string]int // seeds, by the name of the case
 	Failures             []struct{ Reason, Repro string }
 	// Unreached has a list of names for each kind of gap. Any name fails the check.
 	Unreached map[string][]string

@@ -3,7 +3,7 @@
 // It builds lockstep with statement coverage of core/... and with the costly invariants, runs one
 // campaign, and compares each package with its floor in floors.txt. It also fails if the campaign
 // never used a feature, never sent an API version, or never reached a comparison of a checker,
-// and if the availability bounds applied in too few seeds.
+// if it missed a case of log recovery, and if the availability bounds applied in too few seeds.
 // Run it with "make reach".
 //
 // The coverage includes the code of the costly invariants. REACH='-uncovered FILE' lists the
@@ -69,8 +69,13 @@ func run(o *options) error {
 		}
 	}
 	printCoverage(os.Stdout, table, measured)
+	cases, err := os.ReadFile(casesFile)
+	if err != nil {
+		return err
+	}
+	missed := checkCases(os.Stdout, caseNames(string(cases)), c.summary.RecoveryCases)
 	return errors.Join(slices.Concat(
-		table.check(measured), c.summary.check(), checkSites(c.sites, c.blocks))...)
+		table.check(measured), c.summary.check(), checkSites(c.sites, c.blocks), missed)...)
 }
 
 func printCoverage(w io.Writer, table *floors, measured []*coverage) {

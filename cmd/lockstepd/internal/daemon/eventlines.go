@@ -425,11 +425,11 @@ func uncleanElection(_ *node, e *event.Event) string {
 
 func recovered(_ *node, e *event.Event) string {
 	if e.Len == 0 {
-		return fmt.Sprintf("loaded %s with log end offset %d", e.Partition, e.Offset)
+		return fmt.Sprintf("loaded %s (%s) with log end offset %d", e.Partition, e.Cases, e.Offset)
 	}
-	return fmt.Sprintf("recovered %s after an unclean shutdown: truncated %d bytes, and the "+
+	return fmt.Sprintf("recovered %s (%s): truncated %d bytes, and the "+
 		"log end offset is now %d. The broker fetches those records again if other "+
-		"replicas have them", e.Partition, e.Len, e.Offset)
+		"replicas have them", e.Partition, e.Cases, e.Len, e.Offset)
 }
 
 func fileCorrupt(_ *node, e *event.Event) string {

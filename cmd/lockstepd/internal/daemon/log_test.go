@@ -88,7 +88,9 @@ func TestEveryEventIsToldInWords(t *testing.T) {
 		}
 	}
 	cut := &event.Event{Kind: event.Recovered, Partition: event.Partition{Topic: "c"}, Offset: 7, Len: 768307}
-	if text := eventLines[event.Recovered].text(n, cut); !strings.Contains(text, "truncated 768307 bytes") {
+	cut.Cases = "crash, torn-write"
+	text := eventLines[event.Recovered].text(n, cut)
+	if !strings.Contains(text, "(crash, torn-write): truncated 768307 bytes") {
 		t.Error(text)
 	}
 }

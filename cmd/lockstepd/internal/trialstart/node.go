@@ -33,7 +33,8 @@ const (
 )
 
 // Node starts a whole node on copies of its log directories, without other nodes. The error is that
-// of the start, and the warnings name the directories that it would take offline.
+// of the start, and the warnings name the directories that it would take offline and the logs that
+// it would truncate.
 func Node(cfg *config.Config) (warnings []string, err error) {
 	roots := backup.LogDirPaths(cfg)
 	files := map[string]int{} // by subdirectory; those of one name start together
@@ -56,7 +57,7 @@ func Node(cfg *config.Config) (warnings []string, err error) {
 		}
 		t := &nodeTrial{cfg: cfg}
 		err = t.start(roots, func(dir string) bool { return part[dir] })
-		if warnings = append(warnings, t.offline...); len(names) == 0 {
+		if warnings = append(warnings, t.warnings...); len(names) == 0 {
 			break
 		}
 	}
@@ -74,7 +75,7 @@ type nodeTrial struct {
 	deadline scheduler.Instant
 	isOver   bool
 	failure  error
-	offline  []string
+	warnings []string
 }
 
 func (t *nodeTrial) start(roots []string, keep datadir.Keep) (err error) {
@@ -115,8 +116,12 @@ func (t *nodeTrial) Emit(e *event.Event) {
 	switch e.Kind {
 	case event.LogDirFailed:
 		t.failure = cmp.Or(t.failure, errors.New(e.Note))
+	case event.Recovered:
+		if e.Len > 0 {
+			t.warnings = append(t.warnings, recoveryOf(e.Partition.String(), e).String())
+		}
 	case event.LogDirOffline:
-		t.offline = append(t.offline, "the node would take a log directory offline: "+e.Note)
+		t.warnings = append(t.warnings, "the node would take a log directory offline: "+e.Note)
 	}
 }
 

@@ -42,18 +42,37 @@ type Finding struct {
 	Effect    string `json:"effect"`    // what the start does about it
 }
 
+// Recovery is what a start would do with a log that is not as a clean shutdown left it. That alone
+// is no sign of corruption.
+type Recovery struct {
+	Directory      string   `json:"directory"`
+	Cases          []string `json:"cases"` // see docs/corruption.md
+	LogEndOffset   int64    `json:"logEndOffset"`
+	TruncatedBytes int64    `json:"truncatedBytes"`
+}
+
+func recoveryOf(dir string, e *event.Event) Recovery {
+	return Recovery{dir, strings.Split(e.Cases, ", "), e.Offset, e.Len}
+}
+
+// String describes a recovery that truncates its log.
+func (r Recovery) String() string {
+	return fmt.Sprintf("%s (%s): a start truncates %d bytes, and the log end offset is then %d",
+		r.Directory, strings.Join(r.Cases, ", "), r.TruncatedBytes, r.LogEndOffset)
+}
+
 // Run opens the logs in the log directory root that keep accepts, and reads their indexes. It
 // appends the new findings to known.
-func Run(known []Finding, root string, keep datadir.Keep) ([]Finding, error) {
+func Run(known []Finding, root string, keep datadir.Keep) ([]Finding, []Recovery, error) {
 	t := &trial{root: root, found: known}
 	dirs, _, err := datadir.List(root, keep)
 	for i := 0; err == nil && i < max(len(dirs), 1) && !isInUse(root); i += logsAtOnce {
 		err = t.start(dirs[i:min(i+logsAtOnce, len(dirs))])
 	}
 	if isInUse(root) {
-		return known, ErrInUse
+		return known, nil, ErrInUse
 	}
-	return t.found, err
+	return t.found, t.recoveries, err
 }
 
 // isInUse relies on the mark of a clean shutdown where the system does not show locks.
@@ -64,9 +83,10 @@ func isInUse(root string) bool {
 }
 
 type trial struct {
-	root    string
-	found   []Finding
-	pending int // openings that have not ended
+	root       string
+	found      []Finding
+	recoveries []Recovery
+	pending    int // openings that have not ended
 }
 
 // start opens the logs in some subdirectories.
@@ -158,6 +178,11 @@ func (t *trial) Emit(e *event.Event) {
 		dir = filepath.Join(dir, e.Partition.String())
 	}
 	switch e.Kind {
+	case event.Recovered:
+		if e.Cases != "clean-shutdown" {
+			t.recoveries = append(t.recoveries, recoveryOf(dir, e))
+		}
+		return
 	case event.FileCorrupt:
 		effect = "A start rebuilds the file, or repairs its records from another replica"
 		if strings.Contains(problem, storage.JournalDir) {

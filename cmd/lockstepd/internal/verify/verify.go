@@ -25,6 +25,8 @@ type Report struct {
 	// directories. Check leaves both to its caller.
 	AtStart    []trialstart.Finding `json:"atStart"`
 	NotStarted []string             `json:"notStarted"`
+	// Recoveries has the logs that the next start would not take as cleanly closed.
+	Recoveries []trialstart.Recovery `json:"recoveries,omitempty"`
 	// Journaled has the corrupt files to which the next start writes records of the journal.
 	Journaled []string `json:"journaled,omitempty"`
 	// Errors name the files and directories that could not be checked.
