@@ -21,10 +21,10 @@ import (
 // ManifestFile is the name of the manifest in a log's directory.
 const ManifestFile = "segment-manifest"
 
-// withdrawnManifestFile is the name of a manifest that the log has taken back, until it writes the
-// next one. It shows a start that the manifest is not lost, although the generationFile still
-// requires one. Its content means nothing.
-const withdrawnManifestFile = ManifestFile + ".withdrawn"
+// nextManifestFile is the name under which a log writes a manifest. A withdrawn manifest gets that
+// name too. If it is alone, a start knows that the manifest is not lost, although the
+// generationFile may require one. No start reads its content.
+const nextManifestFile = ManifestFile + ".tmp"
 
 const manifestVersion = 0
 

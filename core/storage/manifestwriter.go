@@ -22,9 +22,7 @@ type manifestWriter struct {
 	removals int
 	hasGap   bool // see noteGap
 
-	isWithdrawn bool     // the directory may have a withdrawnManifestFile
-	isClearing  bool     // that file is being removed
-	afterClear  []func() // withdrawals that wait for it
+	isRenamed bool // since the last syncWithdrawal
 }
 
 // IsStartInDoubt reports whether the log may have lost its oldest segments with its manifest. Only
@@ -90,7 +88,7 @@ func (w *manifestWriter) save(done func(error)) {
 		w.withdraw(done)
 		return
 	}
-	d, name := l.env.Disk, l.path(ManifestFile)
+	d, name, tmp := l.env.Disk, l.path(ManifestFile), l.path(nextManifestFile)
 	// A full disk deletes segments at once, also while a step waits for space.
 	unlessOutdated := func(step func(func(error))) func(func(error)) {
 		return func(next func(error)) {
@@ -102,16 +100,16 @@ func (w *manifestWriter) save(done func(error)) {
 		}
 	}
 	steps(done,
-		func(next func(error)) { rewriteFile(d, name+".tmp", m.marshal(l.partition), next) },
-		unlessOutdated(func(next func(error)) { d.Rename(name+".tmp", name, next) }),
+		w.syncWithdrawal,
+		func(next func(error)) { rewriteFile(d, tmp, m.marshal(l.partition), next) },
+		unlessOutdated(func(next func(error)) { d.Rename(tmp, name, next) }),
 		unlessOutdated(func(next func(error)) {
 			w.stored.segments, w.stored.epochs, w.stored.topicID = m.segments, m.epochs, m.topicID
 			w.stored.removable, w.stored.hasGap = m.removable, m.hasGap
 			next(nil)
 		}),
 		func(next func(error)) { d.SyncDir(l.dir, next) },
-		func(next func(error)) { w.stored.generation = m.generation; next(nil) },
-		unlessOutdated(w.clearWithdrawn))
+		func(next func(error)) { w.stored.generation = m.generation; next(nil) })
 }
 
 // noteGap records durably that the log has a gap from its leader, before the next write. Recovery
@@ -173,20 +171,16 @@ func (w *manifestWriter) withdraw(done func(error)) {
 	steps(done, w.rename, func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 }
 
-// rename makes the manifest the withdrawnManifestFile. If the file system has no space even for
+// rename makes the manifest the nextManifestFile. If the file system has no space even for
 // that name, it removes the manifest: the deletion that frees space must not wait.
 func (w *manifestWriter) rename(done func(error)) {
-	if w.isClearing {
-		w.afterClear = append(w.afterClear, func() { w.rename(done) })
-		return
-	}
 	l := w.log
 	d, name := l.env.Disk, l.path(ManifestFile)
 	if l.patient != nil {
 		d = &checkedDisk{Disk: l.patient.Disk, dir: l.home}
 	}
-	w.isWithdrawn = true
-	renameFile(d, name, l.path(withdrawnManifestFile), func(err error) {
+	w.isRenamed = true
+	renameFile(d, name, l.path(nextManifestFile), func(err error) {
 		if errors.Is(err, disk.ErrNoSpace) {
 			removeFile(d, name, done)
 			return
@@ -195,29 +189,21 @@ func (w *manifestWriter) rename(done func(error)) {
 	})
 }
 
-// clearWithdrawn removes the withdrawnManifestFile when a manifest is durable. If a crash brings it
-// back, the opener removes it again.
-func (w *manifestWriter) clearWithdrawn(done func(error)) {
-	if !w.isWithdrawn {
+// syncWithdrawal precedes a write of the nextManifestFile. A full disk withdraws the manifest at any
+// time, and a power loss must not give the half written file its old name back.
+func (w *manifestWriter) syncWithdrawal(done func(error)) {
+	if !w.isRenamed {
 		done(nil)
 		return
 	}
-	w.isWithdrawn, w.isClearing = false, true
-	removeFile(w.log.env.Disk, w.log.path(withdrawnManifestFile), func(err error) {
-		waiting := w.afterClear
-		w.isClearing, w.afterClear = false, nil
-		for _, resume := range waiting {
-			resume()
-		}
-		done(err)
-	})
+	w.isRenamed = false
+	w.log.env.Disk.SyncDir(w.log.dir, done)
 }
 
 // removeCorrupt removes a manifest that the opener has rejected. It counts as lost.
 func (w *manifestWriter) removeCorrupt(done func(error)) {
 	l := w.log
 	steps(done,
-		w.clearWithdrawn,
 		func(next func(error)) { removeFile(l.env.Disk, l.path(ManifestFile), next) },
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 }

@@ -83,6 +83,9 @@ func (p *opener) sweep(next func(error)) {
 }
 
 func (p *opener) isJunk(name string) bool {
+	if name == nextManifestFile {
+		return p.names.has(ManifestFile)
+	}
 	for _, suffix := range []string{".tmp", ".deleted", cleanedSuffix, swapSuffix} {
 		if strings.HasSuffix(name, suffix) {
 			return true
@@ -107,7 +110,7 @@ func (p *opener) dropManifest(next func(error)) {
 	case p.hasCorruptManifest:
 		l.manifest.removeCorrupt(next)
 	default:
-		l.manifest.clearWithdrawn(next)
+		next(nil)
 	}
 }
 

@@ -148,9 +148,8 @@ func (r *logReader) readManifest(next func(error)) {
 	l, w, required := r.log, &r.log.manifest, r.o.generation
 	w.stored.generation = required
 	w.isLost = required > 0 && !l.home.isInherited && !r.found.IsNew
-	w.isWithdrawn = r.names.has(withdrawnManifestFile)
 	if !r.names.has(ManifestFile) || l.home == nil || l.home.isInherited {
-		w.isLost = w.isLost && !w.isWithdrawn
+		w.isLost = w.isLost && !r.names.has(nextManifestFile)
 		next(nil)
 		return
 	}

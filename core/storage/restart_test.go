@@ -95,7 +95,7 @@ func TestAWithdrawnManifestDoesNotExcuseTheLossOfTheNextOne(t *testing.T) {
 	s := checkpointedScene(t, true)
 	s.must("empty", func(done func(error)) { s.log.TruncateFullyAndStartAt(20, done) })
 	s.must("shutdown", s.m.Shutdown)
-	if slices.Contains(s.disk.Names(), s.log.path(withdrawnManifestFile)) {
+	if slices.Contains(s.disk.Names(), s.log.path(nextManifestFile)) {
 		t.Errorf("files: %v", s.disk.Names())
 	}
 	s.disk.Lose(s.log.path(ManifestFile))
