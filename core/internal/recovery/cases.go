@@ -56,6 +56,7 @@ type row struct {
 type facts struct {
 	// whatToWalk
 	isNew          bool
+	wasNeverClosed bool // a clean shutdown has no record of the log, which is empty and has no index
 	hasLateEpochs  bool // the epochs begin after the first batch
 	lacksEpochs    bool // the epoch checkpoint is missing or corrupt
 	hasOtherEpochs bool // than the manifest
@@ -83,6 +84,9 @@ type facts struct {
 // table has all cases. docs/corruption.md lists them for operators.
 var table = [...]row{
 	{"new-log", whatToWalk, walkAll, ByBatches, func(f *facts) bool { return f.isNew }},
+	// The shutdown did not wait for the log's creation, so it has not closed the log.
+	{"created-at-shutdown", whatToWalk, walkAll, ByBatches,
+		func(f *facts) bool { return f.wasNeverClosed }},
 	// 1. The log start moves to 100, and the checkpoint drops the epochs before it. 2. The power
 	// fails before the log start is checkpointed and the segments are deleted. 3. The log starts at
 	// 0 again, with batches of no known epoch.

@@ -59,6 +59,10 @@ var examples = []struct {
 }{
 	{"new-log", func(f *Findings) { *f = Findings{IsNew: true} },
 		outcome{end: End{0, ByBatches}, reindex: Never}},
+	{"created-at-shutdown", func(f *Findings) {
+		f.Marks, f.Segments = Marks{IsClean: true}, []Segment{{LacksIndex: true}}
+		f.Checkpoint = Epochs{}
+	}, outcome{end: End{0, ByBatches}}},
 	{"late-epochs", func(f *Findings) { f.Checkpoint = f.Checkpoint[1:] },
 		outcome{end: End{20, ByBatches}}},
 	{"no-epochs", func(f *Findings) { shutDown(f); f.Checkpoint, f.Tail = nil, nil },

@@ -47,6 +47,10 @@ func Survey(f *Findings) Scope {
 		}),
 		hasOddTail: f.Tail != nil && !s.isAsClosed(f),
 	}
+	if len(f.Segments) == 1 && f.Marks.IsClean && !f.Marks.IsListed {
+		g := &f.Segments[0]
+		known.wasNeverClosed = g.Size == 0 && g.LacksIndex && !g.IsMissing
+	}
 	s.chooseEpochs(f, &known)
 	r := s.Cases.match(whatToWalk, &known)
 	switch s.proof = r.proof; r.action {
