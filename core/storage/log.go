@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/recovery"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
@@ -59,6 +60,8 @@ type Log struct {
 	missed        [][]byte        // copies of the headers (and markers) of batches appended meanwhile
 	snapshots     []int64         // offsets of the snapshot files, sorted
 	lastSnapshot  snapshotSum     // of the latest one that was written, or that a clean shutdown left
+
+	cases recovery.Cases // of its recovery
 
 	setAside    int64 // records that its recovery took out
 	openedEnd   int64 // its end then

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -26,5 +27,21 @@ func TestALogThatIsCreatedDuringAShutdownIsNotReported(t *testing.T) {
 	expectNoReport(s.node, s.m.Get(late))
 	if cases := casesOf(s.node, late); cases != "created-at-shutdown" {
 		t.Errorf("cases: %s", cases)
+	}
+}
+
+func TestEveryCrashStateOfARollOrACloseReportsNoFile(t *testing.T) {
+	torn := 0
+	check := func(n *node, l *Log) {
+		expectNoReport(n, l)
+		torn += strings.Count(casesOf(n, testPartition), "torn-snapshot")
+	}
+	s := storyScene(t)
+	s.eachCrash(func(done func(error)) { s.log.roll(); s.log.Flush(done) }, check)
+	s = storyScene(t)
+	s.must("checkpoint", s.m.Checkpoint)
+	s.eachCrash(s.log.Close, check)
+	if torn == 0 {
+		t.Error("no crash has torn a snapshot")
 	}
 }

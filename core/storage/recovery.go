@@ -50,7 +50,7 @@ type opener struct {
 func (p *opener) run(done func(error)) {
 	l := p.log
 	p.reportEpochs()
-	l.epochs.entries = epochsFromPlan(p.plan.Epochs)
+	l.cases, l.epochs.entries = p.plan.Cases, epochsFromPlan(p.plan.Epochs)
 	steps(done,
 		p.sweep, p.dropManifest, p.writeTopicID, p.createMissing, p.keepSegments,
 		p.withdrawManifest, p.removeRest, p.cutTail, p.begin, p.learnAge, p.bound, p.settle,
@@ -368,7 +368,7 @@ func (p *opener) finish(next func(error)) {
 	l.settled = plan.IsTrusted && plan.Lost == 0 && hasSnapshot
 	l.env.Event.Emit(&event.Event{
 		Kind: event.Recovered, Partition: l.partition, TopicID: l.topicID, Peer: -1,
-		Epoch: l.LatestEpoch(), Offset: l.next, Len: int64(plan.Lost), Cases: plan.Cases.String(),
+		Epoch: l.LatestEpoch(), Offset: l.next, Len: int64(plan.Lost), Cases: l.cases.String(),
 	})
 	next(nil)
 }

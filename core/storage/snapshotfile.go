@@ -50,20 +50,24 @@ func (l *Log) writeSnapshot(offset int64, content []byte, done func(error)) {
 }
 
 // readSnapshot returns the content and the states of a producer snapshot. It removes one that is
-// corrupt, and returns no content for it or for a missing one.
+// corrupt or torn, and returns no content for it or for a missing one.
 func (l *Log) readSnapshot(offset int64, done func(content []byte, all []ProducerState, err error)) {
 	var content []byte
 	var all []ProducerState
-	name := l.pathOf(offset, snapshotSuffix)
+	name, isTorn := l.pathOf(offset, snapshotSuffix), false
 	readOptional(l.env.Disk, name, func(b []byte) (err error) {
 		if all, err = parseSnapshot(b); err == nil {
 			content, err = b, checkSum(l.snapshotSumAt(offset), b)
+		} else {
+			isTorn = l.cases.ExcusesSnapshot(*l.snapshotSumAt(offset) != 0)
 		}
 		return err
 	}, func(err error) {
-		if errors.Is(err, ErrCorrupt) {
+		switch {
+		case isTorn || errors.Is(err, disk.ErrNotExist):
+		case errors.Is(err, ErrCorrupt):
 			l.reportFile(name, err)
-		} else if !errors.Is(err, disk.ErrNotExist) {
+		default:
 			done(content, all, err)
 			return
 		}

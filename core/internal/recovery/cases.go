@@ -10,6 +10,7 @@ const (
 	keepSegment                    // for each walked segment but the first
 	keepRun                        // for each invalid run
 	keepWhatIsLeft                 // once, when the end of the batches is known
+	reportSnapshot                 // for each producer snapshot that the replay cannot parse
 )
 
 // action is the answer to a question.
@@ -27,6 +28,8 @@ const (
 
 	removeAll   // the log begins again at its log start
 	setAllAside // likewise, and keeps a copy
+
+	removeQuietly // the replay derives the snapshot from the batches
 )
 
 // Proof is the evidence for the offset at which a log ends.
@@ -79,6 +82,9 @@ type facts struct {
 	// keepWhatIsLeft
 	endsBeforeStart bool
 	isTrusted       bool // the case is clean-shutdown
+
+	// reportSnapshot
+	hasChecksum bool // in the manifest, or from a clean shutdown
 }
 
 // table has all cases. docs/corruption.md lists them for operators.
@@ -131,6 +137,10 @@ var table = [...]row{
 	// The log's end was not fsynced, or the log was being emptied.
 	{"ends-before-log-start", keepWhatIsLeft, removeAll, ByCheckpoint,
 		func(f *facts) bool { return f.endsBeforeStart }},
+
+	// A log writes a new snapshot in place, and records its checksum only after the fsync.
+	{"torn-snapshot", reportSnapshot, removeQuietly, "",
+		func(f *facts) bool { return !f.hasChecksum }},
 }
 
 // Cases is a set of rows of the table.
@@ -145,6 +155,12 @@ func (c *Cases) match(q question, f *facts) *row {
 		}
 	}
 	return nil
+}
+
+// ExcusesSnapshot reports whether a crash explains a producer snapshot that does not parse. It is
+// not a part of Decide, because a log reads only the snapshots that a replay needs, when it does.
+func (c *Cases) ExcusesSnapshot(hasChecksum bool) bool {
+	return c.match(reportSnapshot, &facts{hasChecksum: hasChecksum}) != nil
 }
 
 // String lists the names in the order of the table, such as "crash, torn-write".

@@ -160,7 +160,11 @@ func TestEachCaseHasAnExampleAndIsDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var tested []string
+	var torn Cases
+	if torn.ExcusesSnapshot(true) || !torn.ExcusesSnapshot(false) {
+		t.Error("a crash explains only a snapshot without a checksum")
+	}
+	tested := []string{torn.String()}
 	for _, e := range examples {
 		tested = append(tested, strings.Split(e.cases, ", ")...)
 	}
