@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/api"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -22,6 +23,8 @@ func (b *Broker) rejected(what string, err error) {
 	switch {
 	case errors.Is(err, kerr.DuplicateBrokerRegistration):
 		reason += " If that was this node before a crash, its session expires soon."
+	case errors.Is(err, kerr.InvalidRegistration):
+		reason += copiedDirectories(b.Image(), b.cfg.NodeID, b.dirs)
 	case errors.Is(err, kerr.PolicyViolation):
 		reason += " The active controller has no memory for it; see its log."
 	case errors.Is(err, kerr.UnsupportedVersion) && b.Image().IsEmpty():
@@ -34,6 +37,24 @@ func (b *Broker) rejected(what string, err error) {
 		return
 	}
 	b.emit(event.ConnectionLost, "the controller rejected this broker's "+what+": "+reason)
+}
+
+// copiedDirectories names the log directories whose id another broker has registered.
+func copiedDirectories(img *metadata.Image, self int32, dirs []*storage.LogDir) (text string) {
+	img.Brokers(func(other *metadata.Broker) bool {
+		for _, d := range dirs {
+			if other.ID != self && slices.Contains(other.Dirs, d.ID) {
+				text += fmt.Sprintf(" Log directory %s has directory.id %s, which broker %d has too.",
+					d.Path, storage.JoinIDs([][16]byte{d.ID}), other.ID)
+			}
+		}
+		return true
+	})
+	if text == "" {
+		return ""
+	}
+	return text + " If this is a copy of that broker's disk, stop this node and start it with " +
+		"empty log directories. If the disk has moved, restore the node.id that it had."
 }
 
 // missingFeatures tells of the cluster's features that this node does not have, as far as it knows the metadata.
