@@ -15,6 +15,7 @@ func (c *Chaos) loseVolume(s *Strike, n *cluster.Node) {
 	if !n.Up() || !c.claim(s, "process "+n.Name) || !c.claim(s, "disk "+n.Name) || !c.allows(s, n) || at == 0 && !c.mayForget(s, n) {
 		return
 	}
+	clusterID := n.MetaProperties().ClusterID
 	n.Crash(s.Fault.Size%2 == 1)
 	c.harms.Lose(n.ID, harm.Synced)
 	isNew := n.IsNew
@@ -24,7 +25,9 @@ func (c *Chaos) loseVolume(s *Strike, n *cluster.Node) {
 	c.witness.Unmounted(n.ID, func(p event.Partition) bool { return volume.HasDir(p.String()) })
 	n.Start()
 	s.undo = func() {
-		if !n.IsBroker() && n.Up() && n.Broker.Raft() != nil {
+		// A node that has derived another cluster id from its voters has promised them nothing.
+		isOfCluster := clusterID == "" || n.MetaProperties().ClusterID == clusterID
+		if !n.IsBroker() && n.Up() && n.Broker.Raft() != nil && isOfCluster {
 			// Other voters count on what it has promised: the mount point is its disk from here on.
 			c.witness.Restored(n.ID, false)
 			return
