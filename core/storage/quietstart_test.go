@@ -45,3 +45,23 @@ func TestEveryCrashStateOfARollOrACloseReportsNoFile(t *testing.T) {
 		t.Error("no crash has torn a snapshot")
 	}
 }
+
+func TestReadingALogChangesNothing(t *testing.T) {
+	for _, isClean := range []bool{true, false} {
+		s := describedScene(t, isClean)
+		s.loop.Kill()
+		s.disk.Kill()
+		s.disk.Lose(s.log.pathOf(storyBases[1], logSuffix))
+		s.disk.Lose(s.log.pathOf(storyBases[4], indexSuffix))
+		s.disk.CorruptBit(s.log.pathOf(storyBases[4], logSuffix), 100, 1)
+		o := s.options(s.config)
+		o.Clean, o.home = isClean, s.log.home
+		r := &logReader{job: newJob(newLog(s.env, &o), nil, samePositions), o: &o}
+		swaps, before := &interruptedSwaps{job: r.job}, s.disk.Version()
+		s.must("list", swaps.list)
+		s.must("read", func(done func(error)) { r.read(swaps.names, done) })
+		if s.disk.Version() != before || !r.found.Segments[1].IsMissing {
+			t.Errorf("the disk has changed, or the findings are wrong: %+v", r.found)
+		}
+	}
+}
