@@ -22,7 +22,7 @@ func (r *logReader) readTail(next func(error)) {
 	}
 	last := len(r.all) - 1
 	l, g := r.log, r.all[last]
-	size, tail := g.size, &recovery.Tail{End: recovery.Offset(g.base), IsValid: true, LastTimed: -1}
+	size, tail := g.size, &recovery.Tail{End: recovery.Offset(g.base), IsValid: true}
 	visit := func(s *Span) bool {
 		if s.Kind != SpanValid {
 			tail.IsValid = false
@@ -46,9 +46,6 @@ func (r *logReader) readTail(next func(error)) {
 			r.walk(g, o, visit, next)
 		},
 		func(next func(error)) {
-			if e := g.times.last(); e.timestamp >= 0 {
-				tail.LastTimed = recovery.Offset(g.base + int64(e.relative))
-			}
 			r.compareClosedSums(g, tail)
 			r.found.Tail = tail
 			r.scope = recovery.Survey(&r.found)

@@ -30,7 +30,7 @@ func crashed() *Findings {
 
 func shutDown(f *Findings) {
 	f.Marks = Marks{IsClean: true, IsListed: true, RecoveryPoint: 19, HighWatermark: 20}
-	f.Snapshots, f.Tail = []Offset{10, 20}, &Tail{End: 20, IsValid: true, LastTimed: 19}
+	f.Snapshots, f.Tail = []Offset{10, 20}, &Tail{End: 20, IsValid: true}
 }
 
 // spoil changes the kind of the run that begins at an offset, and has all segments walked.
@@ -77,7 +77,7 @@ var examples = []struct {
 	}, outcome{end: End{10, ByBatches}, reindex: 10}},
 	{"changed-after-shutdown", func(f *Findings) { shutDown(f); f.Tail.HasChanged = true },
 		outcome{end: End{20, ByBatches}, reindex: 10}},
-	{"changed-after-shutdown", func(f *Findings) { shutDown(f); f.Tail.LastTimed = 24 },
+	{"changed-after-shutdown", func(f *Findings) { shutDown(f); f.Snapshots = []Offset{10, 25} },
 		outcome{end: End{20, ByBatches}, reindex: 10}},
 	{"clean-shutdown", shutDown, outcome{end: End{20, ByShutdown}, reindex: Never}},
 	{"clean-shutdown", func(f *Findings) { shutDown(f); f.ReindexMarks = []Offset{12} },

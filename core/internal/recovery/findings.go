@@ -105,7 +105,6 @@ type Tail struct {
 	End        Offset // after the last valid batch
 	IsValid    bool   // the segment has shown no invalid bytes
 	FollowsGap bool   // no predecessor confirms the last batch's offset
-	LastTimed  Offset // of the last entry in the time index, or -1
 	HasChanged bool   // the shutdown has recorded another checksum
 }
 

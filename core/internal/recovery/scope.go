@@ -82,13 +82,12 @@ func durable(f *Findings) Offset {
 	return end
 }
 
-// isAsClosed reports whether all files agree that the log ends with its tail. An index entry or a
-// snapshot after the tail shows a segment that was shortened exactly between two batches.
+// isAsClosed reports whether all files agree that the log ends with its tail. A snapshot after the
+// tail shows a segment that was shortened exactly between two batches.
 func (s *Scope) isAsClosed(f *Findings) bool {
 	t := f.Tail
 	isConfirmed := !t.FollowsGap || slices.Contains(s.BatchEnds, t.End)
-	wasLonger := t.LastTimed >= t.End || f.lastSnapshot() > t.End
-	return t.IsValid && !t.HasChanged && isConfirmed && !wasLonger
+	return t.IsValid && !t.HasChanged && isConfirmed && f.lastSnapshot() <= t.End
 }
 
 // chooseEpochs takes the epochs from the checkpoint, from the manifest, or from neither. A walk
