@@ -1,6 +1,9 @@
 package storage
 
 import (
+	"encoding/binary"
+	"hash/crc32"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -63,5 +66,22 @@ func TestReadingALogChangesNothing(t *testing.T) {
 		if s.disk.Version() != before || !r.found.Segments[1].IsMissing {
 			t.Errorf("the disk has changed, or the findings are wrong: %+v", r.found)
 		}
+	}
+}
+
+// A later write has reached the sector, so the bytes after the batch are no zeros.
+func TestABatchThatLacksOnlyItsLastByteIsTorn(t *testing.T) {
+	first := batch(0, 0, 1, 100, 1)
+	for size := 101; len(first) <= sectorSize; size++ {
+		first = batch(0, 0, 1, size, 1)
+	}
+	first[sectorSize] = 7 // as after a record with headers
+	binary.BigEndian.PutUint32(first[17:], crc32.Checksum(first[21:], castagnoli))
+	first[sectorSize] = 0
+	file := slices.Concat(first, batch(1, 0, 1, 100, 1))
+	w := NewWalker(WalkOptions{Size: int64(len(file)), End: NoEnd})
+	r, _ := w.Next()
+	if spans := w.Feed(copy(r.Buf, file), nil); spans[0].Kind != SpanTorn {
+		t.Errorf("spans: %+v", spans)
 	}
 }
