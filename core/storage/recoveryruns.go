@@ -166,7 +166,6 @@ func addRun(all []recovery.Run, s *Span) []recovery.Run {
 		all = append(all, recovery.Run{
 			Kind: kinds[s.Kind], Pos: recovery.Position(s.Pos), From: recovery.Offset(s.From),
 			HasHeader: h.Size > 0, Epoch: h.LeaderEpoch, IsShort: s.isCut,
-			Claimed: recovery.Offset(s.claimedEnd(s.End)),
 		})
 	}
 	run := &all[len(all)-1]

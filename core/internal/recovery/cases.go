@@ -42,7 +42,6 @@ const (
 	BySuccessor  Proof = "successor"  // a valid batch or a segment begins there
 	BySnapshot   Proof = "snapshot"   // a producer snapshot has that offset
 	ByCheckpoint Proof = "checkpoint" // the checkpoints have that offset
-	ByGuess      Proof = "guess"      // the header of a corrupt batch has that many records
 )
 
 // row is one case. Of the rows for a question, the first one that applies decides. A segment or a
@@ -127,8 +126,6 @@ var table = [...]row{
 		func(f *facts) bool { return f.proof == BySnapshot }},
 	{"corrupt-end-by-checkpoint", keepRun, keepCorrupt, ByCheckpoint,
 		func(f *facts) bool { return f.proof == ByCheckpoint }},
-	{"corrupt-end-by-header", keepRun, keepCorrupt, ByGuess,
-		func(f *facts) bool { return f.proof == ByGuess }},
 	{"corrupt-end-unproven", keepRun, cut, ByBatches, func(*facts) bool { return true }},
 
 	// After a clean shutdown only a wrong checkpoint explains this.

@@ -207,7 +207,6 @@ func (d *decision) provenEnd(r *Run) End {
 	consider(d.f.lastSnapshot(), BySnapshot, true)
 	// The recovery point of a log that is fsynced whole is its last offset.
 	consider(marks.HighWatermark, ByCheckpoint, marks.HighWatermark <= marks.RecoveryPoint+1)
-	consider(r.Claimed, ByGuess, r.From < d.Durable)
 	return best
 }
 

@@ -15,7 +15,7 @@ func crashed() *Findings {
 		pos := Position(from % 10 * 20)
 		return Run{
 			Pos: pos, End: pos + 100, From: from, To: from + 5, Records: 5,
-			HasHeader: true, Epoch: epoch, Claimed: -1,
+			HasHeader: true, Epoch: epoch,
 		}
 	}
 	return &Findings{
@@ -120,11 +120,9 @@ var examples = []struct {
 		spoil(f, 15, Corrupt)
 		f.Marks.RecoveryPoint, f.Marks.HighWatermark = 19, 20
 	}, outcome{end: End{20, ByCheckpoint}, reindex: 10, corrupt: 1}},
-	{"crash, corrupt-end-by-header", func(f *Findings) {
-		spoil(f, 15, Corrupt).Claimed, f.Marks.RecoveryPoint = 20, 19
-	}, outcome{end: End{20, ByGuess}, reindex: 10, corrupt: 1}},
 	{"crash, corrupt-end-unproven", func(f *Findings) { // its batch was never fsynced
-		spoil(f, 15, Corrupt).Claimed, f.Marks.HighWatermark = 20, 20
+		spoil(f, 15, Corrupt)
+		f.Marks.HighWatermark = 20
 	}, outcome{end: End{15, ByBatches}, reindex: 10, lost: 100, copies: true}},
 
 	{"clean-shutdown, wrong-log-start", func(f *Findings) { shutDown(f); f.Marks.LogStart = 30 },

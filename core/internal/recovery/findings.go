@@ -96,8 +96,7 @@ type Run struct {
 	// The other fields are from the run's first header, which may be wrong in an invalid run.
 	HasHeader bool
 	Epoch     int32
-	IsShort   bool   // the file ends within that batch
-	Claimed   Offset // the end of an invalid run that is one batch with a consistent count, or -1
+	IsShort   bool // the file ends within that batch
 }
 
 // Tail is the end of the last segment, read from its last index entry on.
