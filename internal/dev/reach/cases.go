@@ -13,7 +13,21 @@ var caseRow = regexp.MustCompile(`(?m)^\t\{"([a-z-]+)", `)
 
 // rareCases are those that 2,000 default seeds need not reach, each with the reason. The examples
 // of core/internal/recovery have them all.
-var rareCases = map[string]string{}
+var rareCases = map[string]string{
+	"created-at-shutdown":       "needs a shutdown within a log's creation",
+	"late-epochs":               "needs a power loss just after retention",
+	"other-epochs":              "needs damage to one kind of file",
+	"missing-active-segment":    "needs damage to one kind of file",
+	"overlapping-segment":       "the walker finds most overlaps first",
+	"hole-before-segment":       "needs a power loss between two batches, just after a roll",
+	"corrupt-metadata":          "needs a restart before the scrubber finds it",
+	"corrupt-unknown-epoch":     "needs damage next to a new epoch, and a restart",
+	"corrupt-segment-end":       "needs damage to a segment's last batch, and a restart",
+	"corrupt-end-by-snapshot":   "needs damage to a log's last batch after a shutdown",
+	"corrupt-end-by-checkpoint": "needs damage to an idle log's last batch, and a crash",
+	"wrong-log-start":           "needs a wrong checkpoint with a right checksum",
+	"torn-snapshot":             "needs a power loss within one write",
+}
 
 func caseNames(source string) (names []string) {
 	for _, m := range caseRow.FindAllStringSubmatch(source, -1) {
