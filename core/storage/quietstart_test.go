@@ -59,7 +59,7 @@ func TestReadingALogChangesNothing(t *testing.T) {
 		s.disk.CorruptBit(s.log.pathOf(storyBases[4], logSuffix), 100, 1)
 		o := s.options(s.config)
 		o.Clean, o.home = isClean, s.log.home
-		r := &logReader{job: newJob(newLog(s.env, &o), nil, samePositions), o: &o}
+		r := &logReader{job: newJob(newLog(o.home.env, &o), nil, samePositions), o: &o}
 		swaps, before := &interruptedSwaps{job: r.job}, s.disk.Version()
 		s.must("list", swaps.list)
 		s.must("read", func(done func(error)) { r.read(swaps.names, done) })

@@ -37,7 +37,10 @@ func Open(e *env.Env, o OpenOptions, done func(*Log, error)) {
 		func(next func(error)) { l.env.Disk.Mkdir(o.Dir, next) },
 		swaps.end,
 		func(next func(error)) { r.read(swaps.names, next) },
-		func(next func(error)) { (&opener{logReader: r, plan: recovery.Decide(&r.found)}).run(next) })
+		func(next func(error)) {
+			p := &opener{logReader: r, plan: recovery.Decide(&r.found)}
+			p.run(next)
+		})
 }
 
 // opener carries out a plan. A crash after any of its steps leaves a log that can be opened.
@@ -79,7 +82,8 @@ func (p *opener) sweep(next func(error)) {
 			junk = append(junk, l.path(name))
 		}
 	}
-	sequence(len(junk), func(i int, next func(error)) { removeFile(l.env.Disk, junk[i], next) }, next)
+	remove := func(i int, next func(error)) { removeFile(l.env.Disk, junk[i], next) }
+	sequence(len(junk), remove, next)
 }
 
 func (p *opener) isJunk(name string) bool {

@@ -41,6 +41,11 @@ func (all fileNames) has(name string) bool {
 	return found
 }
 
+// hasFile is has for a name that fileName makes, without an allocation.
+func (all fileNames) hasFile(offset int64, suffix string) bool {
+	return all.has(string(append(appendDigits(make([]byte, 0, 32), offset), suffix...)))
+}
+
 // offsets returns the offsets in the names that have a suffix.
 func (all fileNames) offsets(suffix string) (offsets []int64) {
 	for _, name := range all {
@@ -91,7 +96,7 @@ func (absentFile) Close() {}
 func (r *logReader) read(names fileNames, done func(error)) {
 	l, o := r.log, r.o
 	r.names = names
-	l.snapshots, l.incomplete.marks = r.names.offsets(snapshotSuffix), r.names.offsets(reindexSuffix)
+	l.snapshots, l.incomplete.marks = names.offsets(snapshotSuffix), names.offsets(reindexSuffix)
 	r.found = recovery.Findings{
 		IsNew: len(r.names) == 0, IsMetadata: l.partition == event.MetadataPartition,
 		MayBeTiered:  l.tier.isPossible,
@@ -204,8 +209,8 @@ func (r *logReader) chooseTopicID() error {
 		known = wanted
 	}
 	if known != none && stored != none && stored != known {
-		l.reportFile(l.path(partitionMetadataFile),
-			fmt.Errorf("it has the topic id %s instead of %s", uuidString(stored), uuidString(known)))
+		l.reportFile(l.path(partitionMetadataFile), fmt.Errorf(
+			"it has the topic id %s instead of %s", uuidString(stored), uuidString(known)))
 	}
 	if l.topicID = cmp.Or(known, stored, wanted); wanted != none && l.topicID != wanted {
 		return kerr.InconsistentTopicID
@@ -236,13 +241,13 @@ func (r *logReader) openSegments(next func(error)) {
 	slices.Sort(bases)
 	for _, base := range slices.Compact(bases) {
 		g := newSegment(base, l.env.Loop.UnixMilli())
-		g.aborted.exists, g.sums.aborted = r.names.has(fileName(base, txnIndexSuffix)), 0
+		g.aborted.exists, g.sums.aborted = r.names.hasFile(base, txnIndexSuffix), 0
 		r.all = append(r.all, g)
 	}
 	r.found.Segments = make([]recovery.Segment, 0, len(r.all))
 	sequence(len(r.all), func(i int, next func(error)) {
 		g := r.all[i]
-		if !r.names.has(fileName(g.base, logSuffix)) {
+		if !r.names.hasFile(g.base, logSuffix) {
 			r.addSegment(g, absentFile{log: l}, 0)
 			next(nil)
 			return
@@ -266,10 +271,11 @@ func (r *logReader) addSegment(g *segment, f disk.File, size int64) {
 	if d := l.manifest.stored.find(g.base); d != nil {
 		g.sums, g.isDescribed = d.sums, d.size != unsettled
 		hasOtherSize := g.isDescribed && d.size != size
-		if name := l.pathOf(g.base, logSuffix); isMissing {
-			l.reportFile(name, errMissing)
+		if isMissing {
+			l.reportFile(l.pathOf(g.base, logSuffix), errMissing)
 		} else if hasOtherSize {
-			l.reportFile(name, fmt.Errorf("it has %d bytes instead of %d", size, d.size))
+			l.reportFile(l.pathOf(g.base, logSuffix),
+				fmt.Errorf("it has %d bytes instead of %d", size, d.size))
 		}
 		if hasOtherSize {
 			r.suspects = append(r.suspects, g)
@@ -282,8 +288,8 @@ func (r *logReader) addSegment(g *segment, f disk.File, size int64) {
 	r.found.Segments = append(r.found.Segments, recovery.Segment{
 		Base: recovery.Offset(g.base), Size: recovery.Size(g.size),
 		IsDescribed: g.isDescribed, IsMissing: isMissing,
-		LacksIndex: !r.names.has(fileName(g.base, indexSuffix)) ||
-			!r.names.has(fileName(g.base, timeIndexSuffix)),
+		LacksIndex: !r.names.hasFile(g.base, indexSuffix) ||
+			!r.names.hasFile(g.base, timeIndexSuffix),
 	})
 }
 

@@ -51,8 +51,8 @@ func (p *opener) tellAside() {
 		return
 	}
 	l.env.Event.Emit(&event.Event{
-		Kind: event.RecordsSetAside, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1,
-		Offset: int64(p.plan.BatchesEnd), Len: a.records,
+		Kind: event.RecordsSetAside, Partition: l.partition, TopicID: l.topicID, Peer: -1,
+		Epoch: -1, Offset: int64(p.plan.BatchesEnd), Len: a.records,
 		Note: p.whyAside() + "; copied to " + l.fullPath(l.path(a.folder)),
 	})
 }
@@ -95,15 +95,14 @@ func piecesOf(runs []recovery.Run) (all []recovery.Run) {
 // saveRuns copies the runs that recovery cuts off a segment.
 func (p *opener) saveRuns(g *segment, runs []recovery.Run, next func(error)) {
 	all := piecesOf(runs)
+	save := func(i int, next func(error)) { p.copyPiece(g, &all[i], next) }
 	if len(all) == 0 {
 		next(nil)
 		return
 	}
 	steps(next,
 		func(next func(error)) { p.aside.open(p, next) },
-		func(next func(error)) {
-			sequence(len(all), func(i int, next func(error)) { p.copyPiece(g, &all[i], next) }, next)
-		},
+		func(next func(error)) { sequence(len(all), save, next) },
 		func(next func(error)) { p.log.env.Disk.SyncDir(p.log.path(p.aside.folder), next) })
 }
 

@@ -20,7 +20,8 @@ func (p *interruptedSwaps) end(done func(error)) {
 	steps(done, p.list, p.dropSplits,
 		func(next func(error)) {
 			swaps = p.names.offsets(logSuffix + swapSuffix)
-			sequence(len(swaps), func(i int, next func(error)) { p.finishSwap(swaps[i], next) }, next)
+			finish := func(i int, next func(error)) { p.finishSwap(swaps[i], next) }
+			sequence(len(swaps), finish, next)
 		},
 		func(next func(error)) {
 			if len(swaps) == 0 {

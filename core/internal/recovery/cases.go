@@ -58,7 +58,7 @@ type row struct {
 type facts struct {
 	// whatToWalk
 	isNew          bool
-	wasNeverClosed bool // a clean shutdown has no record of the log, which is empty and has no index
+	wasNeverClosed bool // it is empty, has no index, and a clean shutdown has not listed it
 	hasLateEpochs  bool // the epochs begin after the first batch
 	lacksEpochs    bool // the epoch checkpoint is missing or corrupt
 	hasOtherEpochs bool // than the manifest

@@ -164,9 +164,9 @@ func (d *decision) takeInvalid(segment, run int) (stays bool) {
 	end, lastEpoch := r.To, int32(math.MaxInt32)
 	switch {
 	case known.precedesBatch:
-		next := &runs[run+1]
-		lastEpoch = next.Epoch
-		known.knowsEpochs = lastEpoch <= d.Epochs.latest() || d.Checkpoint.at(next.From) == lastEpoch
+		lastEpoch = runs[run+1].Epoch
+		known.knowsEpochs = lastEpoch <= d.Epochs.latest() ||
+			d.Checkpoint.at(runs[run+1].From) == lastEpoch
 	case known.endsLog:
 		proven := d.provenEnd(r)
 		end, known.proof, known.knowsEpochs = proven.Offset, proven.Proof, d.knowsEpochs(r)
