@@ -32,7 +32,7 @@ func (f *following) reset() {
 		}
 		f.ask(earliestTimestamp, func(start int64) {
 			if start > f.p.log.LogEndOffset() {
-				f.startAt(start)
+				_ = f.restart(restart{why: leaderStartsLater, at: logOffset(start)})
 			}
 			f.resume()
 		})

@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"errors"
-
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/storage"
 )
@@ -11,8 +9,6 @@ import (
 // leads: it serves nothing until tiered storage has compared its log with the remote segments, and
 // has moved its end after them. None of this state is durable, because the election after a crash
 // meets the same conditions.
-
-var errCopyingTail = errors.New("the replica first copies its records that the store lacks")
 
 // SetResumes sets the function that reports whether elected replicas of tiered topics resume. The
 // caller learns of them through OnPartitionChange, and must call Lead for each.
