@@ -314,15 +314,19 @@ func (f *following) truncate(leader wire.EpochEnd, leaderLogStart int64) {
 	if isForgotten {
 		offset = leaderLogStart
 	}
+	keepsProducers := p.m.cfg.Coordination && !p.isOutOfSync() && offset <= p.log.LogEndOffset()
+	if at := logOffset(offset); isForgotten && !keepsProducers {
+		_ = f.restart(restart{ // after an error the leader repeats its response
+			why: epochForgotten, at: at, unsaved: at, divergedAt: logOffset(leader.EndOffset),
+		})
+		return
+	}
 	if !f.mayDrop(offset) {
 		return
 	}
 	p.emit(event.Diverged, p.leaderID, leader.EndOffset, "")
-	if isForgotten && p.m.cfg.Coordination && !p.isOutOfSync() && offset <= p.log.LogEndOffset() {
+	if isForgotten {
 		f.checkedEnd, f.wantsProducers = offset, offset > p.log.HighWatermark()
-	} else if isForgotten {
-		f.startAt(offset)
-		return
 	}
 	f.truncateTo(offset)
 	f.takeLogStart(leaderLogStart) // with the next fetch we may be in sync, and soon lead
