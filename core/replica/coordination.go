@@ -45,7 +45,7 @@ func (f *following) onCoordination(a *kmsg.FetchResponseTopicPartition) bool {
 	}
 	if f.sent.report.WantsProducers && f.wantsProducers {
 		if f.sent.offset == f.checkedEnd { // its own records may differ from the committed ones
-			f.startAt(f.checkedEnd)
+			_ = f.restart(restart{why: producersArrived, at: logOffset(f.checkedEnd)})
 		}
 		f.p.log.AdoptProducers(snapshot)
 		f.wantsProducers = false
