@@ -24,11 +24,11 @@ func (f *following) checkStart() {
 	f.state = resetting
 	f.ask(earliestTimestamp, func(start int64) {
 		if start < p.log.LocalStartOffset() && p.isOutOfSync() {
-			if !f.mayDrop(start) { // the leader's copy may be corrupt
+			at := logOffset(start) // all records are unsaved: the leader's copy may be corrupt
+			if f.restart(restart{why: startInDoubt, at: at, unsaved: at}) != nil {
 				f.delay(p.m.cfg.FetchBackoff)
 				return
 			}
-			f.startAt(start)
 		}
 		p.log.AcceptStart()
 		f.resume()
