@@ -77,11 +77,10 @@ func (p *Partition) RemovalsWait() bool {
 func (f *following) takeRemovable(offset, leaderLogStart int64) bool {
 	p, end := f.p, f.p.log.LogEndOffset()
 	if offset > end && end > p.log.LogStartOffset() && p.isOutOfSync() && f.mayNeedRemoved(offset) {
-		if f.mayDrop(0) {
-			if p.isAllRemote() {
-				f.restartsAfter = offset
-			}
-			f.startAt(leaderLogStart)
+		wasAllRemote := p.isAllRemote()
+		err := f.restart(restart{why: removalsMissed, at: logOffset(leaderLogStart), unsaved: 0})
+		if err == nil && wasAllRemote {
+			f.restartsAfter = offset
 		}
 		return false
 	}
