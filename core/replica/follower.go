@@ -262,9 +262,7 @@ func (f *following) startWithin(batches []byte) bool {
 	if err != nil || f.p.log.LogEndOffset() != start || start <= b.BaseOffset() || start >= b.NextOffset() {
 		return false
 	}
-	f.p.log.StartWithBatch(b.BaseOffset(), ignoreResult)
-	f.changed()
-	return true
+	return f.restart(restart{why: startWithinBatch, at: logOffset(b.BaseOffset())}) == nil
 }
 
 // onProgress takes what the leader says is committed, as far as we have it, and its log start.
