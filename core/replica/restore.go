@@ -81,7 +81,7 @@ func (f *following) leaderLog(logStart, localStart int64, isCurrent func() bool)
 			}
 			s.LogStart = min(logStart, s.End)
 			f.heardRemovable = unknownOffset // takeRemovable must see the restored transactions
-			return p.startAfterRemote(s)
+			return f.restart(restart{why: movedToStore, at: logOffset(s.End), remote: &s})
 		},
 	}
 }
