@@ -3,7 +3,6 @@ package replica
 import (
 	"errors"
 
-	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -100,17 +99,6 @@ func (f *following) confirmEndOfEpoch(end int64, done func(int64, error)) {
 		}
 		done(end, nil)
 	})
-}
-
-func (p *Partition) startAfterRemote(s storage.RemoteState) error {
-	if err := p.log.StartAfterRemote(s, ignoreResult); err != nil {
-		return err
-	}
-	p.m.env.Event.Emit(&event.Event{
-		Kind: event.RemoteStateRestored, Partition: p.id, TopicID: p.topicID,
-		Peer: p.leaderID, Epoch: p.log.EpochAt(s.End - 1), Offset: s.End,
-	})
-	return nil
 }
 
 func (f *following) askEndOfEpoch(epoch int32, done func(int64, error)) {

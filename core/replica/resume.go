@@ -37,10 +37,9 @@ func (p *Partition) mayLackRemoteRecords(reg *metadata.Partition) bool {
 // a follower that truncates does, and returns an error until that copy is durable.
 func (p *Partition) ResumeAfter(s storage.RemoteState, unsaved int64) error {
 	p.assert(p.IsResuming(), "a replica that does not resume drops its log")
-	if !p.follow.mayDrop(unsaved) {
-		return errCopyingTail
-	}
-	return p.startAfterRemote(s)
+	return p.follow.restart(restart{
+		why: storeIsAhead, at: logOffset(s.End), unsaved: logOffset(unsaved), remote: &s,
+	})
 }
 
 // ResumeAt moves the empty log of a resuming replica to an offset below which all has expired.
