@@ -353,16 +353,6 @@ func (f *following) truncateTo(offset int64) {
 	f.changed()
 }
 
-// startAt drops the whole log and goes on at offset. The high watermark goes there too (KAFKA-9491): left behind, it would be
-// below the log start of what may be the next leader.
-func (f *following) startAt(offset int64) {
-	f.p.assert(!f.p.IsLeader(), "the leader drops its log")
-	f.p.log.TruncateFullyAndStartAt(offset, ignoreResult)
-	f.p.log.SetHighWatermark(offset)
-	f.wantsProducers = offset > 0
-	f.changed()
-}
-
 // ignoreResult is the callback of a truncation, which a replica need not wait for: the log's ends
 // have moved already, its disk operations keep their order, and it reports a failure itself.
 func ignoreResult(error) {}

@@ -50,7 +50,6 @@ func TestCorruptStateBreaksAnInvariant(t *testing.T) {
 		"does not follow appends": func(l, _ *Partition) { l.follow.append(batch("m2"), nil) },
 		"another broker's high":   func(l, _ *Partition) { l.follow.onProgress(0) },
 		"the leader truncates":    func(l, _ *Partition) { l.follow.truncateTo(0) },
-		"the leader drops":        func(l, _ *Partition) { l.follow.startAt(5) },
 		"handles a fetch error":   func(_, f *Partition) { f.follow.state = fenced; f.follow.onError(1) },
 
 		"two fetchers":      func(_, f *Partition) { f.m.follow(f, 3) },

@@ -45,7 +45,7 @@ func (p *Partition) ResumeAfter(s storage.RemoteState, unsaved int64) error {
 // ResumeAt moves the empty log of a resuming replica to an offset below which all has expired.
 func (p *Partition) ResumeAt(offset int64) {
 	p.assert(p.IsResuming() && offset > p.log.NextOffset(), "a replica resumes within its log")
-	p.follow.startAt(offset)
+	_ = p.follow.restart(restart{why: storeExpired, at: logOffset(offset)})
 }
 
 // Lead makes a resuming replica the leader.
