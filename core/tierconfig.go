@@ -51,7 +51,9 @@ func (b *Broker) tierDynamic() tier.Dynamic {
 func (b *Broker) tierTopic(name string) tier.TopicConfig {
 	t := b.topicConfig(name).Tiering()
 	return tier.TopicConfig{
-		CopyDisabled: t.CopyDisabled, DeleteOnDisable: t.DeleteOnDisable,
+		// The log stays tiered until the controller confirms the change. A copy of that time could
+		// have records from after a later change, and would be deleted with the others.
+		CopyDisabled: t.CopyDisabled || !t.Enabled, DeleteOnDisable: t.DeleteOnDisable,
 		CopyLagMs: t.CopyLagMs, CopyLagBytes: t.CopyLagBytes,
 	}
 }

@@ -78,6 +78,7 @@ func (m *Manager) goOnWithNews() {
 		p.maybeAdvanceHighWatermark()
 	}
 	m.witness.maybeConfirm()
+	m.untier.maybeConfirm()
 }
 
 func (m *Manager) applyDelta(d *metadata.Delta) {

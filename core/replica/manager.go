@@ -127,6 +127,7 @@ type Manager struct {
 	alter      alterQueue
 	assign     assignQueue
 	witness    witnessQueue
+	untier     untierQueue
 	fetchers   []*fetcher // by leader
 	woken      []*delayedFetch
 	produces   []*delayedProduce // free
@@ -188,6 +189,7 @@ func NewManager(e *env.Env, cfg Config, logs *storage.Manager, peers *wire.Peers
 	m.alter.init(m, alterRetry, m.alter.flush)
 	m.assign.init(m, assignRetry, m.assign.flush)
 	m.witness.init(m, witnessPause, m.witness.flush)
+	m.untier.init(m, untierPause, m.untier.flush)
 	m.onWoken = m.flushWoken
 	logs.OnDirFailure(m.onFailure)
 	for _, d := range logs.Dirs() {
@@ -258,6 +260,7 @@ func (m *Manager) Shutdown() {
 	m.alter.stop()
 	m.assign.stop()
 	m.witness.stop()
+	m.untier.stop()
 	m.flushWoken()
 	m.purgatory.stop()
 }

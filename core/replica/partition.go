@@ -191,7 +191,7 @@ func (p *Partition) onConfigChanged() {
 	}
 	p.refreshThrottled()
 	if p.isOnline() {
-		p.log.SetConfig(p.m.cfg.LogConfig(p.id))
+		p.log.SetConfig(p.confirmedConfig())
 		p.freeSpace()
 		p.tellChanged()
 	}

@@ -175,7 +175,20 @@ func (x *tierStory) operatorAlters() []Fault {
 	f := x.fault(pick(x.Rand, DisableCopy, DisableTiering, AlterRetention), x.leader(), 0,
 		pick(x.Rand, x.length/4, x.length))
 	f.Size = drawSize(x.Rand, f.Kind, nil)
+	if f.Kind == DisableTiering && x.topic.RF > 1 && x.IntN(3) > 0 {
+		return x.followerLearnsLate(f)
+	}
 	return []Fault{f}
+}
+
+// followerLearnsLate disables tiering and enables it at once. A follower gets the first change only
+// when it has deleted later records from its disk, and it may lead afterwards.
+func (x *tierStory) followerLearnsLate(disable Fault) []Fault {
+	late := x.fault(DelayedLink, of(RoleFollower, x.partition), 0, 2*x.length)
+	late.Peer, late.Size = RoleController, x.length.Microseconds()
+	disable.At += drawUpTo(x.Rand, x.length/2)
+	disable.For = pickMillis(x.Rand, 20, 100, 400)
+	return []Fault{late, disable, x.elect(2 * x.length)}
 }
 
 // topicIsRecreated deletes a tiered topic that has remote segments, in some seeds under a fault.

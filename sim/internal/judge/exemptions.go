@@ -69,7 +69,7 @@ var exemptions = [numWaivers]WaiverRow{
 	TierDisabled: {
 		Name: "tier-disabled", Promise: "P13", Checkers: []ID{I39, I49},
 		Text: "a leader has deleted remote segments because tiering was disabled: a follower may " +
-			"still rely on them. A follower that learns of it late also drops newer records",
+			"still rely on them",
 		Scope: "the offsets of those segments",
 	},
 	RemoteMetadataLost: {

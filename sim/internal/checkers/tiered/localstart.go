@@ -2,7 +2,6 @@ package tiered
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/sim/internal/inspect"
@@ -87,22 +86,9 @@ func (c *Checker) allowTieredStart(r *logmodel.Replica, start int64) {
 	c.NoteTierConfig(p, c.Inspector.Image(r.Node.ID))
 	if start <= r.Local() &&
 		(start <= p.Tier.ForfeitedTo || c.ledger.Waives(judge.I39, judge.TopicDeleted, p.Deleted) ||
-			c.lacksMetadata(judge.I39, p) ||
-			c.ledger.Waives(judge.I39, judge.TierDisabled, c.disablesLate(r, start))) {
+			c.lacksMetadata(judge.I39, p)) {
 		p.Start = start
 	}
-}
-
-// disablesLate reports whether a follower disables tiering that is enabled again, and gives up only
-// records that were copied.
-func (c *Checker) disablesLate(r *logmodel.Replica, start int64) bool {
-	const key = "remote.storage.enable"
-	p, own, newest := r.Partition, c.Inspector.Image(r.Node.ID), c.NewestImage()
-	return r.Role != logmodel.Leading && own != nil && newest != nil &&
-		!logmodel.IsSet(own, p, key) && logmodel.IsSet(newest, p, key) &&
-		slices.ContainsFunc(p.Tier.Segments, func(g *logmodel.RemoteSegment) bool {
-			return len(g.Batches) > 0 && g.End >= start
-		})
 }
 
 // checkOpened checks the offsets of a log that its broker has opened.
