@@ -209,6 +209,32 @@ func TestFollowerOfAFormerlyCompactedTopicCatchesUp(t *testing.T) {
 	}
 }
 
+// The follower needs a segment that the leader has not copied when the ISR is too small.
+func TestFollowerOfAFormerlyCompactedTopicJoinsBelowMinISR(t *testing.T) {
+	w := newTieredWorld(t, 3, "replica.lag.time.max.ms=2000", "transaction.state.log.min.isr=2")
+	w.set("segment.bytes=1024", "remote.copy.lag.ms=-1", "remote.copy.lag.bytes=3000")
+	away, p := w.killFollower(), w.initialize("id", 2)
+	w.code("produce", p.produce(0, "open").ErrorCode, nil)
+	w.append(10)
+	p.end(true)
+	w.wait(time.Second)
+	w.append(10)
+	w.set("local.retention.bytes=4000")
+	w.wait(10 * time.Second)
+	leader := w.log(w.leaderNode())
+	segments := leader.Segments()
+	start, compacted := leader.LocalStartOffset(), segments[len(segments)-1].Base
+	if copied := w.listed(-6); start == 0 || start > 10 || copied >= compacted {
+		t.Fatalf("local start %d, copied up to %d, compacted up to %d", start, copied, compacted)
+	}
+	leader.SetRemovable(compacted)
+	w.set("min.insync.replicas=3")
+	w.set("remote.copy.lag.ms=0")
+	w.boot(away, func(error) {})
+	w.awaitFullISR()
+	w.expectAll()
+}
+
 // The follower keeps its first restored state. Local retention then overtakes it, and the second
 // state has a transaction whose marker may be gone.
 func TestFollowerChecksEveryRestoredState(t *testing.T) {

@@ -72,8 +72,7 @@ func (p *Partition) RemovalsWait() bool {
 // takeRemovable takes the leader's offset, and reports whether the follower continues with its log.
 // A log that ends below that offset may need tombstones or markers that this leader has removed.
 // The follower then fetches the whole log again. If it drops a log with only remote records, it
-// waits for a remote segment that reaches the offset: it could drop an earlier one again. A leader
-// below min.insync.replicas copies no such segment.
+// waits for a remote segment that reaches the offset: it could drop an earlier one again.
 func (f *following) takeRemovable(offset, leaderLogStart int64) bool {
 	p, end := f.p, f.p.log.LogEndOffset()
 	if offset > end && end > p.log.LogStartOffset() && p.isOutOfSync() && f.mayNeedRemoved(offset) {

@@ -43,6 +43,9 @@ type attempt struct {
 	stored    bool         // the store has accepted all objects
 	uploaded  bool         // they were read back, so its second record may have been written
 	read      confirmation // by the last read-back; after a failure the next one continues it
+
+	isWitnessed bool // the controller has confirmed that this broker led at witnessedAt
+	witnessedAt scheduler.Instant
 }
 
 // quotaPause is how long a copy waits before it looks at the quota again.
@@ -269,8 +272,39 @@ func (c *copier) prepare(x *storage.ExportedSegment, checksums []byte) {
 func (c *copier) isOpen(a *attempt) bool {
 	m := c.t.m
 	s := m.lookup(&a.segment)
+	since := m.now().Add(-m.grace())
 	return s == nil && !a.started || s != nil && s.State == remotelog.CopyStarted &&
-		c.t.replica.HasLedSince(m.now().Add(-m.grace()))
+		(c.t.replica.HasLedSince(since) || a.isWitnessed && a.witnessedAt > since)
+}
+
+// witnessPoll is how often a copy looks whether the controller has confirmed its leader.
+const witnessPoll = 50 * time.Millisecond
+
+// seekWitness precedes isOpen. Below min.insync.replicas the followers cannot prove that this broker
+// still leads, so the controller does. Such a leader must keep copying: a new replica of a formerly
+// compacted topic may wait for the next segment. done may run before seekWitness returns.
+func (c *copier) seekWitness(a *attempt, done func()) {
+	m, p := c.t.m, c.t.replica
+	if !c.isCurrent() || c.isOpen(a) || !p.IsUnderMinISR() || !p.IsCoordinated() {
+		done()
+		return
+	}
+	began, round := m.now(), p.BeginRound()
+	deadline := began.Add(m.grace())
+	p.SeekWitness(deadline)
+	var poll func()
+	poll = func() {
+		switch {
+		case !c.isCurrent() || m.now() >= deadline:
+			done()
+		case p.IsConfirmed(round):
+			a.isWitnessed, a.witnessedAt = true, began
+			done()
+		default:
+			m.after(witnessPoll, poll)
+		}
+	}
+	poll()
 }
 
 func (c *copier) start(done func(error)) {

@@ -15,8 +15,9 @@ func (c *copier) upload(log disk.Region, indexes *remotelog.Indexes, done func(e
 	meter.CopyRequests++
 	c.reserved = 0
 	rest := m.cfg.Layout.Uploads(&a.segment, indexes)
-	var put func(key string, body disk.Body)
-	put = func(key string, body disk.Body) {
+	var putIfOpen func(key string, body disk.Body)
+	put := func(key string, body disk.Body) { c.seekWitness(a, func() { putIfOpen(key, body) }) }
+	putIfOpen = func(key string, body disk.Body) {
 		if !c.isCurrent() || !c.isOpen(a) {
 			done(errRoleChanged)
 			return
@@ -56,7 +57,8 @@ func (c *copier) verify() {
 			next(err)
 		})
 	}
-	async.InOrder([]func(func(error)){m.marker.verify, readBack}, func(err error) {
+	witness := func(next func(error)) { c.seekWitness(a, func() { next(nil) }) }
+	async.InOrder([]func(func(error)){m.marker.verify, readBack, witness}, func(err error) {
 		switch {
 		case !c.isCurrent() || !c.isOpen(a):
 			a.stored, err = false, errRoleChanged
