@@ -232,7 +232,9 @@ func TestFollowerOfAFormerlyCompactedTopicJoinsBelowMinISR(t *testing.T) {
 	w.set("remote.copy.lag.ms=0")
 	w.boot(away, func(error) {})
 	w.awaitFullISR()
-	w.expectAll()
+	if got := w.log(away).LocalStartOffset(); got != compacted {
+		t.Errorf("local start %d, want %d", got, compacted)
+	}
 }
 
 // The follower keeps its first restored state. Local retention then overtakes it, and the second

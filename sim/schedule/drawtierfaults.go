@@ -184,11 +184,16 @@ func (x *tierStory) operatorAlters() []Fault {
 // followerLearnsLate disables tiering and enables it at once. A follower gets the first change only
 // when it has deleted later records from its disk, and it may lead afterwards.
 func (x *tierStory) followerLearnsLate(disable Fault) []Fault {
-	late := x.fault(DelayedLink, of(RoleFollower, x.partition), 0, 2*x.length)
-	late.Peer, late.Size = RoleController, x.length.Microseconds()
-	disable.At += drawUpTo(x.Rand, x.length/2)
-	disable.For = pickMillis(x.Rand, 20, 100, 400)
-	return []Fault{late, disable, x.elect(2 * x.length)}
+	x.topic.SegmentTime = min(x.topic.SegmentTime, x.o.tierPace()*400*time.Millisecond)
+	if x.topic.CopyLag == 0 {
+		x.topic.LocalRetention = time.Millisecond
+	}
+	// The broker must not give up its request: the next response would have both changes.
+	late := x.fault(HoldMessage, RoleController, 0, x.o.Cluster.quorumTimeout()*9/10)
+	late.Peer, late.Message = of(RoleFollower, x.partition), metadataFetch+responseSuffix
+	late.Nth = 1 + x.IntN(2) // the record, or the high watermark that commits it
+	disable.For = pickMillis(x.Rand, 20, 100)
+	return []Fault{late, disable, x.elect(late.For + time.Second)}
 }
 
 // topicIsRecreated deletes a tiered topic that has remote segments, in some seeds under a fault.
