@@ -33,7 +33,7 @@ type protection uint8
 
 const (
 	hasNoRecord protection = iota // the log has no record
-	endsBefore                    // it ends at or below the new start: the records expired, or are remote
+	endsBefore                    // it ends at or below the new start
 	keepsCopy                     // mayDrop first copies the records that may be committed
 )
 

@@ -280,9 +280,9 @@ func (c *copier) isOpen(a *attempt) bool {
 // witnessPoll is how often a copy looks whether the controller has confirmed its leader.
 const witnessPoll = 50 * time.Millisecond
 
-// seekWitness precedes isOpen. Below min.insync.replicas the followers cannot prove that this broker
-// still leads, so the controller does. Such a leader must keep copying: a new replica of a formerly
-// compacted topic may wait for the next segment. done may run before seekWitness returns.
+// seekWitness precedes isOpen. Below min.insync.replicas the followers cannot prove that this
+// broker still leads, so the controller does. Such a leader must keep copying: a new replica of a
+// formerly compacted topic may wait for the next segment. done may run before seekWitness returns.
 func (c *copier) seekWitness(a *attempt, done func()) {
 	m, p := c.t.m, c.t.replica
 	if !c.isCurrent() || c.isOpen(a) || !p.IsUnderMinISR() || !p.IsCoordinated() {
