@@ -58,11 +58,21 @@ func (b *Broker) Open(cfg replica.Config) {
 	storage.OpenManager(b.Env, dirs, cfg.LogConfig, func(logs *storage.Manager, err error) {
 		b.Must(err)
 		b.Replicas = replica.NewManager(b.Env, cfg, logs, wire.NewPeers(b.Env, "test", 1<<20),
-			func(*kmsg.AlterPartitionRequest, func(*kmsg.AlterPartitionResponse, error)) {})
+			b.alterPartition)
 		b.Replicas.SetBrokerEpoch(1)
 	})
 	b.Until("the logs are open", func() bool { return b.Replicas != nil })
 	b.Must(b.Image.Apply(&metadata.RegisterBrokerRecord{BrokerID: 1, BrokerEpoch: 1}))
+}
+
+// alterPartition is a controller that changes no ISR. The broker's image is always current, so it
+// responds to a request without topics, which asks for a barrier.
+func (b *Broker) alterPartition(
+	req *kmsg.AlterPartitionRequest, done func(*kmsg.AlterPartitionResponse, error),
+) {
+	if len(req.Topics) == 0 {
+		b.Env.Loop.Defer(func() { done(kmsg.NewPtrAlterPartitionResponse(), nil) })
+	}
 }
 
 // Must fails the test on an error.
