@@ -64,10 +64,11 @@ type Disk struct {
 
 	root     *inode
 	journal  journal
-	used     int64 // bytes of all files that are linked or open
-	handles  int   // open ones of the living incarnation
-	mostOpen int   // how many there may be; 0 is without bound
-	refused  int64 // operations that needed one more
+	history  *history // nil without KeepHistory
+	used     int64    // bytes of all files that are linked or open
+	handles  int      // open ones of the living incarnation
+	mostOpen int      // how many there may be; 0 is without bound
+	refused  int64    // operations that needed one more
 
 	inFlight []*op  // each at its own slot
 	held     []*op  // due, but the disk is frozen

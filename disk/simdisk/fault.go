@@ -273,4 +273,5 @@ func (d *Disk) recount() {
 		f.opens, f.poisoned, f.linked = 0, false, true
 		d.used += f.size()
 	})
+	d.history.renamed(".")
 }

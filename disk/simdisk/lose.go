@@ -3,6 +3,7 @@ package simdisk
 import (
 	"bytes"
 	"path"
+	"strings"
 )
 
 // Lose deletes a file or a directory durably, as a repair of the file system does. Open handles
@@ -13,22 +14,26 @@ func (d *Disk) Lose(name string) bool {
 		return false
 	}
 	d.record(move{node: p.node(), from: p})
+	d.history.renamed(name)
 	d.journal.settlePrefix(len(d.journal.moves))
 	return true
 }
 
-// Put gives the disk a file with these bytes, all of it durable, in a directory that is there; the process must be dead.
+// Put gives the disk a durable file with these bytes, and the directories above it. A name that
+// ends with a slash is a directory. A running process must not have the file open.
 func (d *Disk) Put(name string, b []byte) error {
 	if err := d.mkdir(path.Dir(name)); err != nil {
 		return err
 	}
-	n, err := d.open(name)
-	if err != nil {
+	if strings.HasSuffix(name, "/") {
+		d.journal.settlePrefix(len(d.journal.moves))
+		return nil
+	}
+	if _, err := d.open(name); err != nil {
 		return err
 	}
 	d.journal.settlePrefix(len(d.journal.moves))
-	n.data, n.lends, n.changes = bytes.Clone(b), false, nil
-	d.recount()
+	d.Overwrite(name, b)
 	return nil
 }
 
@@ -38,6 +43,7 @@ func (d *Disk) Overwrite(name string, b []byte) {
 	n := d.file(name)
 	d.used += int64(len(b)) - n.size()
 	n.data, n.lends, n.changes, n.forgotten = bytes.Clone(b), false, nil, nil
+	d.history.written(n)
 }
 
 // WatchReads returns a function that reports whether the node has read a file since this call,

@@ -206,6 +206,7 @@ func (d *Disk) put(node *inode, bufs [][]byte, pos, n int64) {
 	node.writeBack(now.Add(-d.options.Writeback.Max))
 	node.write(bufs, pos, n, now)
 	d.used += node.size() - before
+	d.history.written(node)
 }
 
 func (d *Disk) truncate(node *inode, size int64) error {
@@ -215,6 +216,7 @@ func (d *Disk) truncate(node *inode, size int64) error {
 	}
 	node.truncate(size, d.node.Now())
 	d.used += size - before
+	d.history.written(node)
 	return nil
 }
 

@@ -108,6 +108,7 @@ func (d *Disk) open(name string) (*inode, error) {
 	if n == nil {
 		n = &inode{linked: true, content: content{lends: true}}
 		d.record(move{node: n, to: p})
+		d.history.renamed(name)
 	}
 	if n.isDir() {
 		return nil, fmt.Errorf("simdisk: %s is a directory", name)
@@ -129,6 +130,7 @@ func (d *Disk) mkdir(name string) error {
 		return err
 	case p.node() == nil:
 		d.record(move{node: newDir(), to: p})
+		d.history.renamed(name)
 	case !p.node().isDir():
 		return fmt.Errorf("simdisk: %s is not a directory", name)
 	}
@@ -139,6 +141,7 @@ func (d *Disk) remove(name string) error {
 	p, err := d.locateExisting(name)
 	if err == nil {
 		d.record(move{node: p.node(), from: p})
+		d.history.renamed(name)
 	}
 	return err
 }
@@ -156,6 +159,8 @@ func (d *Disk) rename(from, to string) error {
 		return fmt.Errorf("simdisk: rename %s to %s: %w", from, to, err)
 	}
 	d.record(move{node: source.node(), from: source, to: target})
+	d.history.renamed(from)
+	d.history.renamed(to)
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,6 +42,7 @@ func (p *program) explore(args []string) int {
 	f.IntVar(&s.Images, "images", explore.DefaultImages, "most disk images per crash point; 0: "+
 		"no crash points")
 	f.BoolVar(&s.Damage, "damage", false, "in place of these faults, run every damage of every file")
+	f.StringSliceVar(&s.Only, "only", nil, "with --damage: run only these kinds of damage")
 	f.IntVar(&s.Sample, "sample", 0, "with --damage or --outages: run only this many, chosen by the seed")
 	var failures outageFlags
 	failures.add(f)
@@ -99,8 +101,15 @@ func (p *program) prepareSearch(s *explore.Search, name string, flags *exploreFl
 		return fmt.Errorf("--sample %d must not be negative; 0 runs all", s.Sample)
 	case s.Sample > 0 && !s.Damage:
 		return fmt.Errorf("--sample %d needs --damage or --outages", s.Sample)
+	case len(s.Only) > 0 && !s.Damage:
+		return errors.New("--only needs --damage")
 	case s.Workers < 1:
 		return errors.New("--workers must be above 0")
+	}
+	for _, damage := range s.Only {
+		if !slices.Contains(explore.Damages, damage) {
+			return fmt.Errorf("--only %s is not one of %s", damage, strings.Join(explore.Damages, ", "))
+		}
 	}
 	if s.Kinds, err = explore.ParseKinds(flags.choices); err != nil {
 		return fmt.Errorf("--choices: %w", err)

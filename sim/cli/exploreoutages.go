@@ -39,7 +39,7 @@ func (o *outageFlags) add(f *pflag.FlagSet) {
 func (o *outageFlags) check(f *pflag.FlagSet) error {
 	wrong, problem := []string{"model", "topology", "way", "place"}, "needs"
 	if o.isOn {
-		wrong = []string{"faults", "choices", "images", "damage", "state", "checkers"}
+		wrong = []string{"faults", "choices", "images", "damage", "only", "state", "checkers"}
 		problem = "cannot be combined with"
 	}
 	if i := slices.IndexFunc(wrong, f.Changed); i >= 0 {

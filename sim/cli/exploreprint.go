@@ -9,7 +9,6 @@ import (
 
 	"github.com/lockstep/lockstep/sim"
 	"github.com/lockstep/lockstep/sim/internal/explore"
-	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/table"
 	"github.com/lockstep/lockstep/sim/words"
 )
@@ -53,7 +52,10 @@ func newExplored(s *explore.Search, name string, state *explore.State,
 	e.judge(failure)
 	e.LeftOut = e.leftOut()
 	if s.Damage {
-		e.Choices, e.Images, e.Completed = schedule.Damages, 0, 0
+		e.Choices, e.Images, e.Completed = explore.Damages, 0, 0
+		if len(s.Only) > 0 {
+			e.Choices = s.Only
+		}
 		e.LeftOut = []string{"other seeds, moments and positions; further faults"}
 	}
 	return e

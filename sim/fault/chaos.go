@@ -100,6 +100,7 @@ func (c *Chaos) Arm(faults []schedule.Fault) {
 		c.world.After(f.At, func() { c.onDue(f) })
 		if f.Kind == schedule.DamagedFile {
 			c.keepVersions(f.At)
+			c.keepHistory(f)
 		}
 		if f.Every > 0 {
 			c.world.After(f.At+f.Every, func() { c.onRound(f, 2) })

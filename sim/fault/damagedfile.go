@@ -16,6 +16,7 @@ import (
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/internal/checkers/repair"
 	"github.com/lockstep/lockstep/sim/internal/harm"
+	"github.com/lockstep/lockstep/sim/internal/stale"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -99,7 +100,11 @@ func (d *fileDamage) damage() {
 			files[i].foreign = nil
 		}
 	}
-	d.strike.Files = files
+	d.strike.Files, d.strike.Past = files, stale.Of(d.node.Disks(), d.world.Now())
+	if slices.Contains(schedule.StaleDamages, f.Damage) {
+		d.makeStale()
+		return
+	}
 	name, damage := f.File, f.Damage
 	isOpen := name == "" || name == schedule.AnySegment
 	if damage == "" || isOpen && damage != schedule.NoDamage {
@@ -136,16 +141,27 @@ func (d *fileDamage) damage() {
 		d.check.ExpectReport(damage, d.file.Content)
 	}
 	d.Note(d.node.ID, "file-damaged", name+": "+damage)
+	d.beginHarm(dir, name)
+	if damage == schedule.PurgedUnnoticed || !d.hasLogIn(dir) {
+		d.beginSharedHarm(name)
+	}
+}
+
+func (d *fileDamage) beginHarm(dir harm.Place, name string) {
 	if ext := path.Ext(name); ext == ".index" || ext == ".timeindex" { // of one segment
 		dir.From, _ = strconv.ParseInt(digits.FindString(path.Base(name)), 10, 64)
 		dir.To = dir.From + 1
 	}
-	d.check.Harm = d.harms.Begin(harm.Harm{Kind: harm.DamagedFile, Place: dir, File: d.file.Name})
+	d.check.Harm = d.harms.Begin(harm.Harm{Kind: harm.DamagedFile, Place: dir, File: name})
+}
+
+func (d *fileDamage) beginSharedHarm(name string) {
+	d.harms.Begin(harm.Harm{Kind: harm.DamagedShared, Place: harm.Node(d.node.ID), File: name})
+}
+
+func (d *fileDamage) hasLogIn(dir harm.Place) bool {
 	hasIt := func(p *metadata.Partition) bool { return p.Key().String()+"/" == dir.Dir }
-	if damage == schedule.PurgedUnnoticed || !slices.ContainsFunc(d.partitions(), hasIt) {
-		all := harm.Node(d.node.ID)
-		d.harms.Begin(harm.Harm{Kind: harm.DamagedShared, Place: all, File: d.file.Name})
-	}
+	return slices.ContainsFunc(d.partitions(), hasIt)
 }
 
 func (d *fileDamage) startAfter(delay time.Duration) {

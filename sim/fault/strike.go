@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/stale"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/trace"
 )
@@ -40,6 +41,7 @@ type Strike struct {
 	// Refused: the run's promises, or its quorum, would not have survived this fault.
 	Refused bool
 	Files   []File           // of the node of a DamagedFile, before the damage
+	Past    *stale.Past      // likewise; empty unless a fault needs the history
 	logs    []cluster.OwnLog // of a node whose metadata was damaged: it may delete none of them
 	left    int64            // how many times it is still to do what it does several times
 

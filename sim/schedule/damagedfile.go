@@ -33,6 +33,21 @@ const (
 	PurgedUnnoticed = "purged-unnoticed"
 )
 
+// The damages that come from the history of the node's disks. A copy began Size microseconds ago,
+// ends now, and replaces the files of a node that is down.
+const (
+	Returned        = "returned" // a removed or renamed file or directory is back
+	Copied          = "copied"   // file by file in name order; it stalls before the fault's file
+	CopiedBackwards = "copied-backwards"
+	CopiedTwice     = "copied-twice" // the second pass deletes nothing
+)
+
+// StaleDamages lists those. A DamagedFile does not draw them: its line must name one.
+var StaleDamages = []string{Returned, Copied, CopiedBackwards, CopiedTwice}
+
+// AllFiles is the file of a copy that does not stall.
+const AllFiles = "."
+
 // AnySegment is the file of a DamagedFile that draws one of the partitions' segments.
 const AnySegment = "N.log"
 
@@ -90,8 +105,12 @@ func (w *smallWorld) leaveValidBatches(f *Fault) {
 	f.Damage, f.File, f.At = ForeignFile, AnySegment, 400*time.Millisecond
 }
 
+func (f *Fault) isCopy() bool {
+	return f.Damage != Returned && slices.Contains(StaleDamages, f.Damage)
+}
+
 func (f *Fault) checkDamage() error {
-	all := slices.Concat(Damages, []string{PurgedUnnoticed, NoDamage})
+	all := slices.Concat(Damages, StaleDamages, []string{PurgedUnnoticed, NoDamage})
 	switch {
 	case f.Kind != DamagedFile && f.State+f.File+f.Damage != "":
 		return fmt.Errorf("only %s has a state, a file and a damage", DamagedFile)
@@ -99,6 +118,8 @@ func (f *Fault) checkDamage() error {
 		return fmt.Errorf("state=%s is not one of %s", f.State, strings.Join(NodeStates, ", "))
 	case f.Damage != "" && !slices.Contains(all, f.Damage):
 		return fmt.Errorf("damage=%s is not one of %s", f.Damage, strings.Join(all, ", "))
+	case f.isCopy() && f.State != NodeStopped && f.State != NodeKilled:
+		return fmt.Errorf("damage=%s needs state=%s or state=%s", f.Damage, NodeStopped, NodeKilled)
 	}
 	return nil
 }

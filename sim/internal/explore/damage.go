@@ -10,6 +10,7 @@ import (
 
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/lockstep/lockstep/sim/fault"
+	"github.com/lockstep/lockstep/sim/internal/stale"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
@@ -21,6 +22,9 @@ var DamageScene string
 
 // bitsPerFile is how many bits of a file the search flips, for each node and state.
 const bitsPerFile = 4
+
+// Damages are the kinds of damage that a search runs.
+var Damages = slices.Concat(schedule.Damages, schedule.StaleDamages)
 
 // Group is the failed runs with one kind of file, one damage and one checker.
 type Group struct {
@@ -39,7 +43,7 @@ func (s *Search) runDamages(state *State) (failure *run.Result, err error) {
 	if failure != nil || s.isInterrupted() {
 		return failure, nil
 	}
-	if isNew, err := state.identify(s.Scene, len(trials)); err != nil {
+	if isNew, err := state.identify(s.Scene, len(trials), s.Only); err != nil {
 		return nil, err
 	} else if isNew {
 		state.Levels = []*Level{{Faults: 1, Damages: len(trials)}}
@@ -79,8 +83,16 @@ func (s *Search) listDamages() (all []trial, failure *run.Result) {
 			for _, file := range strike.Files {
 				all = append(all, damagesOf(&file, control, random)...)
 			}
+			for _, x := range strike.Past.List(state == schedule.NodeRunning, random) {
+				f := control
+				f.File, f.Damage, f.Size = x.File, x.Kind, x.Size
+				all = append(all, trial{damage: &f})
+			}
 		}
 	}
+	all = slices.DeleteFunc(all, func(t trial) bool {
+		return len(s.Only) > 0 && !slices.Contains(s.Only, t.damage.Damage)
+	})
 	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	return all, nil
 }
@@ -119,7 +131,9 @@ func (o *outcome) findDamage() string {
 		_, applies := x.Damaged(f.Damage, f.Size)
 		return f.Damage == schedule.NoDamage || x.Name == f.File && applies
 	}
-	if strike == nil || !slices.ContainsFunc(strike.Files, applies) {
+	isStale := strike != nil && strike.Past != nil && slices.Contains(schedule.StaleDamages, f.Damage) &&
+		strike.Past.Changes(stale.Damage{Kind: f.Damage, File: f.File, Size: f.Size}) != nil
+	if strike == nil || !isStale && !slices.ContainsFunc(strike.Files, applies) {
 		return fmt.Sprintf("the fault %s did not happen; it needs three voters, three replicas "+
 			"of each partition in sync, and a scrubber (log.scrub.bytes.per.second)", schedule.FormatFault(*f))
 	}
@@ -131,6 +145,9 @@ func (l *Level) addFailure(o *outcome) {
 	g := &Group{
 		File: fault.KindOfFile(o.trial.damage.File), Damage: o.trial.damage.Damage,
 		Checker: o.result.Violations[0].Checker, Reason: o.result.Reason(), Schedule: Text(o.result),
+	}
+	if g.Damage == schedule.Copied || g.Damage == schedule.CopiedBackwards {
+		g.File = schedule.AllFiles // the fault's file is only where the copy stalls
 	}
 	at, isKnown := slices.BinarySearchFunc(l.Groups, g, func(a, b *Group) int {
 		return cmp.Or(strings.Compare(a.File, b.File), strings.Compare(a.Damage, b.Damage),

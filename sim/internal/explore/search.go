@@ -41,8 +41,9 @@ type Search struct {
 	Kinds  []schedule.Kind    // some of Kinds, in that order
 	Images int                // per crash point; 0 leaves the crash points out
 
-	Damage bool // damage every file when the window opens, in place of all the above
-	Sample int  // of the damages; 0: all
+	Damage bool     // damage every file when the window opens, in place of all the above
+	Sample int      // of the damages; 0: all
+	Only   []string // some of Damages; empty: all
 
 	Workers     int
 	Interrupted func() bool  // may be nil; called concurrently

@@ -1,0 +1,53 @@
+package fault
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/lockstep/lockstep/core/raft"
+	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/sim/cluster"
+	"github.com/lockstep/lockstep/sim/internal/harm"
+	"github.com/lockstep/lockstep/sim/internal/stale"
+	"github.com/lockstep/lockstep/sim/schedule"
+)
+
+// keepHistory has all disks keep their history if a fault needs it. A control does, because a
+// search lists the damages from it.
+func (c *Chaos) keepHistory(f *schedule.Fault) {
+	if f.Damage != schedule.NoDamage && !slices.Contains(schedule.StaleDamages, f.Damage) {
+		return
+	}
+	for _, n := range c.cluster.Machines {
+		for _, d := range n.Disks() {
+			d.KeepHistory()
+		}
+	}
+}
+
+// makeStale applies a damage from the history of the disks. Each changed file is a harm of its own.
+func (d *fileDamage) makeStale() {
+	f, past := d.strike.Fault, d.strike.Past
+	x := stale.Damage{Kind: f.Damage, File: f.File, Size: f.Size}
+	if x.File == "" {
+		x = past.Draw(x, d.stream("file"))
+	}
+	changes := past.Changes(x)
+	if changes == nil {
+		d.strike.did = func() bool { return false }
+		return
+	}
+	if err := stale.Apply(changes); err != nil {
+		panic(cluster.HarnessError(err.Error()))
+	}
+	d.Note(d.node.ID, "file-damaged", fmt.Sprintf("%s: %s", x.File, x.Kind))
+	for _, c := range changes {
+		dir := path.Dir(c.Path)
+		d.beginHarm(harm.Dir(d.node.ID, dir+"/"), c.Name)
+		if dir == "." || dir == raft.MetadataDir || strings.HasPrefix(dir, storage.JournalDir) {
+			d.beginSharedHarm(c.Name)
+		}
+	}
+}
