@@ -45,7 +45,11 @@ func (d *fileDamage) makeStale() {
 	d.Note(d.node.ID, "file-damaged", fmt.Sprintf("%s: %s", x.File, x.Kind))
 	for _, c := range changes {
 		dir := path.Dir(c.Path)
-		d.beginHarm(harm.Dir(d.node.ID, dir+"/"), c.Name)
+		place := harm.Dir(d.node.ID, dir+"/")
+		d.beginHarm(place, c.Name)
+		if c.Content != nil && strings.Contains(path.Base(c.Path), ".log") { // also as a .swap file
+			d.harms.Add(harm.Harm{Kind: harm.Reverted, Place: place, File: c.Name})
+		}
 		if dir == "." || dir == raft.MetadataDir || strings.HasPrefix(dir, storage.JournalDir) {
 			d.beginSharedHarm(c.Name)
 		}

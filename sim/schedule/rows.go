@@ -336,11 +336,12 @@ var rows = [NumKinds]Row{
 	},
 	DamagedFile: {
 		Name: "damaged-file", traits: SpoilsDisk | TakesDisk | TakesMetadata,
-		Does: "one file of a node is corrupted or removed; the node then starts and leads all its " +
+		Does: "one file of a node is corrupted, removed or brought back, or a stale copy replaces " +
+			"its files; the node then starts and leads all its " +
 			"partitions, and consumers read everything again. It needs the scrubber, " +
 			"and on a running node `log.fetch.verify.enable=true`",
-		Size: "which bit flips, where the zeros or the cut begin, or which older or foreign " +
-			"file it is",
+		Size: "which bit flips, where the zeros or the cut begin, which older, foreign or " +
+			"returned file it is, or how many µs earlier the copy began",
 	},
 	Restore: {
 		Name: "restore", On: Cluster, traits: LeavesOthers, beside: restore(),

@@ -34,6 +34,9 @@ func TestControlsPassAndTheListHasEveryFile(t *testing.T) {
 	for _, x := range trials {
 		f := x.damage
 		kinds[f.Damage], kinds[path.Base(fault.KindOfFile(f.File))] = true, true
+		if f.Damage == schedule.Returned {
+			kinds["returned "+path.Base(fault.KindOfFile(f.File))] = true
+		}
 		if key := [2]string{f.Target, f.State}; f.Damage == schedule.RemovedFile {
 			removed[key] = append(removed[key], f.File)
 		}
@@ -43,8 +46,10 @@ func TestControlsPassAndTheListHasEveryFile(t *testing.T) {
 	}
 	for _, want := range append([]string{
 		"N.log", "N.index", "N.timeindex", "N.txnindex", "N.snapshot", "N-N.checkpoint",
-		cluster.CleanShutdownMark,
-	}, schedule.Damages...) {
+		cluster.CleanShutdownMark, "returned " + cluster.CleanShutdownMark, "returned N.log",
+		"returned N.log.swap", "returned N.log.cleaned", "returned N.snapshot",
+		"returned N-N.checkpoint", "returned scratch-N", "returned lockstep+journal-N",
+	}, Damages...) {
 		if !kinds[want] {
 			t.Errorf("the list has no %s", want)
 		}

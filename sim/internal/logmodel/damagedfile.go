@@ -97,10 +97,24 @@ func (c *Cluster) expectedBatches(r *Replica) (all []LogBatch) {
 // adoptRepair takes the batches between two offsets as a repair has copied them. Their source may
 // be compacted more, or less, than this log was. The new segment still has its temporary name.
 func (c *Cluster) adoptRepair(r *Replica, from, to int64) {
-	p := r.Partition
 	for i := r.FirstAt(from); i < r.FirstAt(to); i++ {
 		r.Slots[i].Gone = r.At(i).Gone
 	}
+	c.adoptCommitted(r, ".log.swap", from, to)
+}
+
+// adoptUncompacted takes the batches that a log's segments of an earlier time have brought back.
+// Such a log is compacted less than it was, as another replica may be.
+func (c *Cluster) adoptUncompacted(r *Replica) {
+	h := r.Damage()
+	if h != nil && r.Partition.Cleaned.To > 0 && r.Harm(harm.Reverted, h.Began) != nil {
+		c.adoptCommitted(r, ".log", r.Local(), min(r.Partition.Cleaned.To, r.End))
+	}
+}
+
+// adoptCommitted gives a log the committed batches between two offsets that some of its files have.
+func (c *Cluster) adoptCommitted(r *Replica, suffix string, from, to int64) {
+	p := r.Partition
 	adopt := func(b record.Batch) {
 		id, i := p.Committed.At(p, b.BaseOffset()), r.FirstAt(b.BaseOffset())
 		if b.BaseOffset() < from || b.BaseOffset() >= to || id < 0 ||
@@ -114,7 +128,7 @@ func (c *Cluster) adoptRepair(r *Replica, from, to int64) {
 		r.Slots[i].Took(b)
 	}
 	for _, name := range c.Inspector.Files(r.Node.ID, p.TopicID, p.Dir) {
-		if w := (Walk{Expect: None, Visit: adopt}); strings.HasSuffix(name, ".log.swap") {
+		if w := (Walk{Expect: None, Visit: adopt}); strings.HasSuffix(name, suffix) {
 			w.Segment(name, c.Inspector.File(r.Node.ID, p.TopicID, name))
 		}
 	}

@@ -107,6 +107,7 @@ func (c *Cluster) onRecovered(r *Replica, e *event.Event) {
 	if r.Partition == c.Metadata {
 		c.recoverVoters(r, e.Offset)
 	}
+	c.adoptUncompacted(r)
 	found, bad := c.ReadLog(r, c.Inspector.File)
 	r.restoreDeletedEpochs(found)
 	if r.Damage() != nil && !r.isWhole(found, bad, e.Offset) {
