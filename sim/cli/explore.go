@@ -108,7 +108,8 @@ func (p *program) prepareSearch(s *explore.Search, name string, flags *exploreFl
 	}
 	for _, damage := range s.Only {
 		if !slices.Contains(explore.Damages, damage) {
-			return fmt.Errorf("--only %s is not one of %s", damage, strings.Join(explore.Damages, ", "))
+			all := strings.Join(explore.Damages, ", ")
+			return fmt.Errorf("--only %s is not one of %s", damage, all)
 		}
 	}
 	if s.Kinds, err = explore.ParseKinds(flags.choices); err != nil {

@@ -131,7 +131,8 @@ func (o *outcome) findDamage() string {
 		_, applies := x.Damaged(f.Damage, f.Size)
 		return f.Damage == schedule.NoDamage || x.Name == f.File && applies
 	}
-	isStale := strike != nil && strike.Past != nil && slices.Contains(schedule.StaleDamages, f.Damage) &&
+	isStale := slices.Contains(schedule.StaleDamages, f.Damage) &&
+		strike != nil && strike.Past != nil &&
 		strike.Past.Changes(stale.Damage{Kind: f.Damage, File: f.File, Size: f.Size}) != nil
 	if strike == nil || !isStale && !slices.ContainsFunc(strike.Files, applies) {
 		return fmt.Sprintf("the fault %s did not happen; it needs three voters, three replicas "+

@@ -49,7 +49,8 @@ func (p *Past) listCopies(random *rand.Rand) (all []Damage) {
 		}
 	}
 	for _, gone := range p.missingByKind() {
-		all = append(all, Damage{schedule.CopiedTwice, schedule.AllFiles, p.ageOf(gone[len(gone)-1])})
+		age := p.ageOf(gone[len(gone)-1])
+		all = append(all, Damage{schedule.CopiedTwice, schedule.AllFiles, age})
 	}
 	return slices.Compact(all)
 }
