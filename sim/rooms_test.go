@@ -24,7 +24,7 @@ var rooms = []string{
 	"internal/checkers/controller", "internal/checkers/txncoordinator", "internal/checkers/rest",
 	"internal/outage", "words", "table", "internal/settings",
 	"schedule", "trace", "check", "cluster", "internal/crashpoint", "client",
-	"internal/checkers/repair", "fault",
+	"internal/checkers/repair", "internal/stale", "fault",
 	"internal/checkers/liveness", "internal/checkers/availability", "internal/checkers/causes",
 	"internal/labrule",
 	"run", "measure",
