@@ -262,9 +262,7 @@ func (f *following) startWithin(batches []byte) bool {
 	if err != nil || f.p.log.LogEndOffset() != start || start <= b.BaseOffset() || start >= b.NextOffset() {
 		return false
 	}
-	f.p.log.StartWithBatch(b.BaseOffset(), ignoreResult)
-	f.changed()
-	return true
+	return f.restart(restart{why: startWithinBatch, at: logOffset(b.BaseOffset())}) == nil
 }
 
 // onProgress takes what the leader says is committed, as far as we have it, and its log start.
@@ -314,15 +312,19 @@ func (f *following) truncate(leader wire.EpochEnd, leaderLogStart int64) {
 	if isForgotten {
 		offset = leaderLogStart
 	}
+	keepsProducers := p.m.cfg.Coordination && !p.isOutOfSync() && offset <= p.log.LogEndOffset()
+	if at := logOffset(offset); isForgotten && !keepsProducers {
+		_ = f.restart(restart{ // after an error the leader repeats its response
+			why: epochForgotten, at: at, unsaved: at, divergedAt: logOffset(leader.EndOffset),
+		})
+		return
+	}
 	if !f.mayDrop(offset) {
 		return
 	}
 	p.emit(event.Diverged, p.leaderID, leader.EndOffset, "")
-	if isForgotten && p.m.cfg.Coordination && !p.isOutOfSync() && offset <= p.log.LogEndOffset() {
+	if isForgotten {
 		f.checkedEnd, f.wantsProducers = offset, offset > p.log.HighWatermark()
-	} else if isForgotten {
-		f.startAt(offset)
-		return
 	}
 	f.truncateTo(offset)
 	f.takeLogStart(leaderLogStart) // with the next fetch we may be in sync, and soon lead
@@ -348,16 +350,6 @@ func (f *following) truncateTo(offset int64) {
 	f.p.assert(!f.p.IsLeader(), "the leader truncates its log")
 	f.p.log.TruncateTo(offset, ignoreResult)
 	f.wantsProducers = f.wantsProducers || f.p.log.LacksProducers()
-	f.changed()
-}
-
-// startAt drops the whole log and goes on at offset. The high watermark goes there too (KAFKA-9491): left behind, it would be
-// below the log start of what may be the next leader.
-func (f *following) startAt(offset int64) {
-	f.p.assert(!f.p.IsLeader(), "the leader drops its log")
-	f.p.log.TruncateFullyAndStartAt(offset, ignoreResult)
-	f.p.log.SetHighWatermark(offset)
-	f.wantsProducers = offset > 0
 	f.changed()
 }
 

@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"errors"
-
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/storage"
 )
@@ -11,8 +9,6 @@ import (
 // leads: it serves nothing until tiered storage has compared its log with the remote segments, and
 // has moved its end after them. None of this state is durable, because the election after a crash
 // meets the same conditions.
-
-var errCopyingTail = errors.New("the replica first copies its records that the store lacks")
 
 // SetResumes sets the function that reports whether elected replicas of tiered topics resume. The
 // caller learns of them through OnPartitionChange, and must call Lead for each.
@@ -41,16 +37,15 @@ func (p *Partition) mayLackRemoteRecords(reg *metadata.Partition) bool {
 // a follower that truncates does, and returns an error until that copy is durable.
 func (p *Partition) ResumeAfter(s storage.RemoteState, unsaved int64) error {
 	p.assert(p.IsResuming(), "a replica that does not resume drops its log")
-	if !p.follow.mayDrop(unsaved) {
-		return errCopyingTail
-	}
-	return p.startAfterRemote(s)
+	return p.follow.restart(restart{
+		why: storeIsAhead, at: logOffset(s.End), unsaved: logOffset(unsaved), remote: &s,
+	})
 }
 
 // ResumeAt moves the empty log of a resuming replica to an offset below which all has expired.
 func (p *Partition) ResumeAt(offset int64) {
 	p.assert(p.IsResuming() && offset > p.log.NextOffset(), "a replica resumes within its log")
-	p.follow.startAt(offset)
+	_ = p.follow.restart(restart{why: storeExpired, at: logOffset(offset)})
 }
 
 // Lead makes a resuming replica the leader.
