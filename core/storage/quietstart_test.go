@@ -58,7 +58,7 @@ func TestReadingALogChangesNothing(t *testing.T) {
 		s.disk.Lose(s.log.pathOf(storyBases[4], indexSuffix))
 		s.disk.CorruptBit(s.log.pathOf(storyBases[4], logSuffix), 100, 1)
 		o := s.options(s.config)
-		o.Clean, o.home = isClean, s.log.home
+		o.Clean, o.home, o.TopicID = isClean, s.log.home, s.log.topicID
 		r := &logReader{job: newJob(newLog(o.home.env, &o), nil, samePositions), o: &o}
 		swaps, before := &interruptedSwaps{job: r.job}, s.disk.Version()
 		s.must("list", swaps.list)
