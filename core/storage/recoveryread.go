@@ -41,11 +41,6 @@ func (all fileNames) has(name string) bool {
 	return found
 }
 
-// hasFile is has for a name that fileName makes, without an allocation.
-func (all fileNames) hasFile(offset int64, suffix string) bool {
-	return all.has(string(append(appendDigits(make([]byte, 0, 32), offset), suffix...)))
-}
-
 // offsets returns the offsets in the names that have a suffix.
 func (all fileNames) offsets(suffix string) (offsets []int64) {
 	for _, name := range all {
@@ -241,13 +236,13 @@ func (r *logReader) openSegments(next func(error)) {
 	slices.Sort(bases)
 	for _, base := range slices.Compact(bases) {
 		g := newSegment(base, l.env.Loop.UnixMilli())
-		g.aborted.exists, g.sums.aborted = r.names.hasFile(base, txnIndexSuffix), 0
+		g.aborted.exists, g.sums.aborted = r.names.has(fileName(base, txnIndexSuffix)), 0
 		r.all = append(r.all, g)
 	}
 	r.found.Segments = make([]recovery.Segment, 0, len(r.all))
 	sequence(len(r.all), func(i int, next func(error)) {
 		g := r.all[i]
-		if !r.names.hasFile(g.base, logSuffix) {
+		if !r.names.has(fileName(g.base, logSuffix)) {
 			r.addSegment(g, absentFile{log: l}, 0)
 			next(nil)
 			return
@@ -288,8 +283,8 @@ func (r *logReader) addSegment(g *segment, f disk.File, size int64) {
 	r.found.Segments = append(r.found.Segments, recovery.Segment{
 		Base: recovery.Offset(g.base), Size: recovery.Size(g.size),
 		IsDescribed: g.isDescribed, IsMissing: isMissing,
-		LacksIndex: !r.names.hasFile(g.base, indexSuffix) ||
-			!r.names.hasFile(g.base, timeIndexSuffix),
+		LacksIndex: !r.names.has(fileName(g.base, indexSuffix)) ||
+			!r.names.has(fileName(g.base, timeIndexSuffix)),
 	})
 }
 
