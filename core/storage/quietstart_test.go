@@ -85,3 +85,14 @@ func TestABatchThatLacksOnlyItsLastByteIsTorn(t *testing.T) {
 		t.Errorf("spans: %+v", spans)
 	}
 }
+
+// Nothing else confirms that offset, so the valid batch would join the corrupt range.
+func TestTheCountOfACorruptBatchConfirmsTheOffsetOfTheLastOne(t *testing.T) {
+	file := slices.Concat(batch(0, 0, 2, 100, 1), batch(2, 0, 1, 100, 1))
+	file[100] ^= 1
+	w := NewWalker(WalkOptions{Size: int64(len(file)), End: NoEnd, recovery: &recoveryRules{}})
+	r, _ := w.Next()
+	if spans := w.Feed(copy(r.Buf, file), nil); len(spans) != 2 || spans[1].Kind != SpanValid {
+		t.Errorf("spans: %+v", spans)
+	}
+}
