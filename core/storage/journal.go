@@ -141,9 +141,9 @@ func (c *groupCommit) lowerJournaled(offset int64) {
 	}
 }
 
-// release is journal.Release for a disk that may have no LogDir.
+// release is journal.Release and Forget for a disk that may have no LogDir.
 func (d *checkedDisk) release(name string, done func(error), change func()) {
-	if d.dir == nil || !d.dir.journal.Holds(name) {
+	if d.dir == nil || d.dir.journal == nil {
 		change()
 		return
 	}
@@ -152,6 +152,7 @@ func (d *checkedDisk) release(name string, done func(error), change func()) {
 			done(err)
 			return
 		}
+		d.dir.journal.Forget(name)
 		change()
 	})
 }

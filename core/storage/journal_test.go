@@ -1,10 +1,12 @@
 package storage
 
 import (
+	"bytes"
 	"errors"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/disk"
@@ -92,7 +94,8 @@ func TestJournalTakesNothingAfterAnAppendThatItHasNotTaken(t *testing.T) {
 	}
 }
 
-// Each call of the seam that takes bytes or a name from a file must wait for the journal.
+// Each call of the seam that takes bytes or a name from a file must wait for the journal, and have
+// it wipe those bytes.
 func TestNoChangeOfASegmentLeavesItsEntries(t *testing.T) {
 	const segment = "t-0/00000000000000000000.log"
 	for name, change := range map[string]func(s *crashScene, d disk.Disk, done func(error)){
@@ -108,6 +111,12 @@ func TestNoChangeOfASegmentLeavesItsEntries(t *testing.T) {
 		s := newJournalScene(t, 1<<20)
 		s.appendEach(2, 0)
 		s.must(name, func(done func(error)) { change(s, s.log.home.Disk(), done) })
+		s.world.RunUntil(s.world.Now().Add(time.Minute))
+		for _, file := range s.disk.Names() {
+			if strings.HasPrefix(file, JournalDir) && bytes.Contains(s.disk.Peek(file), []byte(segment)) {
+				t.Errorf("%s: %s still has the entries", name, file)
+			}
+		}
 		s.must("mkdir", func(done func(error)) { s.disk.Mkdir("t-0", done) })
 		s.must("create", func(done func(error)) { WriteFileAtomic(s.disk, segment, []byte("new"), done) })
 		s.must("sync", func(done func(error)) { s.disk.SyncDir(".", done) })

@@ -169,6 +169,7 @@ func (j *Journal) close() {
 		}
 		j.dropMembers(j.active)
 		j.dropMembers(j.other)
+		j.dropWipe()
 		queue := j.queue
 		j.state, j.queue, j.zeros = closed, nil, nil
 		j.finish(queue)

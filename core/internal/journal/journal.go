@@ -53,12 +53,15 @@ type Journal struct {
 	queue           []entry
 	frame           frame // has entries while it is written
 	isWoken         bool
-	isCheckpointing bool
-	round           int // counts the calls of syncAll
+	isCheckpointing bool // or wiping
+	round           int  // counts the calls of syncAll
 	zeros           []byte
 
 	members members
 	waiting []waiter
+
+	traces    map[string]bool // the files, and their directories, whose bytes no wipe is due for
+	wipeTimer scheduler.Timer // nil unless a wipe waits for its time
 
 	// Bound once, so that a frame allocates no closure.
 	pumpFunc, sealFunc, writeFunc func()
@@ -71,11 +74,13 @@ type file struct {
 	generation uint64
 	end, size  int64     // of its frames; of the file
 	members    []*member // that have entries in it
+	used       int64     // the end of all frames since the last wipe began, of any generation
+	unwiped    int64     // the bytes below it wait for the wipe
 }
 
 // New returns a closed journal. The disk must not have one; see Replay.
 func New(o Options) *Journal {
-	j := &Journal{Options: o, members: members{}}
+	j := &Journal{Options: o, members: members{}, traces: map[string]bool{}}
 	j.pumpFunc = func() { j.isWoken = false; j.pump() }
 	j.sealFunc, j.writeFunc, j.onSync = j.frame.seal, j.write, j.onSynced
 	return j
@@ -99,6 +104,9 @@ func (j *Journal) Takes(bytes int64) bool {
 func (j *Journal) Append(name string, f disk.File, pos int64, bytes []byte, done func(error)) {
 	invariant.Check(j.state == open && len(name) <= longestName, "journal: Append without Takes")
 	m := j.members.hold(name, f)
+	if m.end == 0 {
+		j.trace(m)
+	}
 	invariant.Check(pos >= m.end, "journal: a file with entries was truncated")
 	m.end, j.queue = pos+int64(len(bytes)), append(j.queue, entry{m, pos, bytes, done})
 	j.wake()
@@ -123,13 +131,25 @@ func (j *Journal) pump() {
 	case j.state == closing && !j.isCheckpointing:
 		j.close()
 	case j.state == open:
-		isFull := len(j.queue) > 0 && j.fitting() == 0
-		if !j.isCheckpointing && j.active.end > 0 && (isFull || len(j.waiting) > 0) {
-			j.checkpoint()
+		if !j.isCheckpointing {
+			j.tendOther()
 		}
 		if n := j.fitting(); n > 0 {
 			j.beginFrame(n)
 		}
+	}
+}
+
+// tendOther begins a checkpoint or a step of the wipe, if one is due. Appends go first.
+func (j *Journal) tendOther() {
+	isFull := len(j.queue) > 0 && j.fitting() == 0
+	switch {
+	case j.active.end > 0 && (isFull || len(j.waiting) > 0):
+		j.checkpoint()
+	case j.other.unwiped > 0:
+		j.wipe()
+	case j.active.unwiped > 0:
+		j.checkpoint()
 	}
 }
 
@@ -165,15 +185,20 @@ func (j *Journal) write() {
 	a, f := j.active, &j.frame
 	pos := a.end
 	a.end += f.size
+	a.used = max(a.used, a.end)
 	invariant.Check(a.end <= j.fileLimit(), "journal: a file grows to %d bytes", a.end)
 	if a.end > a.size {
 		ahead := min(a.end, mostGrowth, j.fileLimit()-a.end)
-		if int64(len(j.zeros)) < ahead {
-			j.zeros = make([]byte, ahead)
-		}
-		f.bufs, a.size = append(f.bufs, j.zeros[:ahead]), a.end+ahead
+		f.bufs, a.size = append(f.bufs, j.zerosOf(ahead)), a.end+ahead
 	}
 	disk.WriteAndSync(a.File, f.bufs, pos, j.onSync)
+}
+
+func (j *Journal) zerosOf(size int64) []byte {
+	if int64(len(j.zeros)) < size {
+		j.zeros = make([]byte, size)
+	}
+	return j.zeros[:size]
 }
 
 func (j *Journal) onSynced(err error) {
