@@ -34,8 +34,21 @@ func readJournal(r *datadir.Reader, root string, files []datadir.File) (journal,
 	return j, nil
 }
 
-// replayed returns a segment's content after the replay.
+// replayed returns a segment's content after the replay. A segment that has changed since the
+// journal was written stays as it is: a power loss leaves only zeros, and takes no older bytes.
 func (j journal) replayed(segment string, content []byte) []byte {
+	for i, w := range j[segment] {
+		if i == 0 && w.pos > int64(len(content)) {
+			return content
+		}
+		for k, b := range content[min(w.pos, int64(len(content))):] {
+			if k == len(w.bytes) {
+				break
+			} else if b != 0 && b != w.bytes[k] {
+				return content
+			}
+		}
+	}
 	for _, w := range j[segment] {
 		if lacks := w.pos + int64(len(w.bytes)) - int64(len(content)); lacks > 0 {
 			content = append(content, make([]byte, lacks)...)

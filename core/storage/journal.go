@@ -1,11 +1,9 @@
 package storage
 
 import (
-	"path"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/env"
-	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/journal"
 )
 
@@ -38,28 +36,9 @@ func (d *LogDir) journalOf() *journal.Journal {
 	d.journal = journal.New(journal.Options{
 		Loop: d.env.Loop, Disk: &checkedDisk{Disk: impatient, dir: d},
 		Rand:     d.env.Rand(env.Secret + "storage/journal/" + d.Path),
-		MaxBytes: limit, OnFailure: d.onError,
+		MaxBytes: limit, OnFailure: d.onError, LeastSerial: d.journalSerial,
 	})
 	return d.journal
-}
-
-func (d *LogDir) replayJournal(names []string, done func(error)) {
-	if !slices.Contains(names, JournalDir+"/") {
-		done(nil)
-		return
-	}
-	r := &journal.Replay{Loop: d.env.Loop, Disk: d.Disk(), OnCorrupt: func(name string, why error) {
-		reportFile(d.env, event.Partition{}, path.Join(d.Path, name), why)
-	}}
-	r.Run(func(err error) {
-		if err == nil && r.Entries > 0 {
-			d.env.Event.Emit(&event.Event{
-				Kind: event.JournalReplayed, Peer: -1, Epoch: -1, Offset: int64(r.Files),
-				Len: int64(r.Entries), Note: d.Path,
-			})
-		}
-		done(err)
-	})
 }
 
 func (m *Manager) closeJournals(done func(error)) {
@@ -118,7 +97,7 @@ func (c *groupCommit) journal(writes []write, size int64) {
 	f := l.journaledFile(g)
 	for _, w := range writes {
 		w.frame.Retain()
-		l.home.journal.Append(f.name, f, w.pos, w.bytes, c.onJournal)
+		l.home.journal.Append(f.name, l.topicID, f, w.pos, w.bytes, c.onJournal)
 	}
 	c.running, c.journaled = true, append(c.journaled, writes...)
 	c.journaledBytes += size

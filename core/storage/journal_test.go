@@ -53,12 +53,12 @@ func (s *crashScene) isJournaled() bool {
 }
 
 func TestJournalKeepsAcknowledgedAppendsAtEachCrashPoint(t *testing.T) {
-	s := newJournalScene(t, 900) // a file takes three frames
+	s := newJournalScene(t, 1450) // a file takes five frames
 	s.appendEach(2, 0)
 	if !s.isJournaled() {
 		t.Fatal("the segment was fsynced")
 	}
-	s.appendEach(5, 0)
+	s.appendEach(9, 0)
 	s.do("close", s.log.home.journal.Close)
 	s.report(50)
 	if names := s.disk.NamesIn(JournalDir + "/"); len(names) > 0 || s.isJournaled() {

@@ -79,7 +79,7 @@ const openedAtOnce = 32
 func (d *LogDir) removeDeleted(names []string, next func(error)) {
 	sequence(len(names), func(i int, next func(error)) {
 		dir, isDir := strings.CutSuffix(names[i], "/")
-		if _, isLog := parseUniqueName(dir, deleteSuffix); isDir && isLog {
+		if _, isLog := parseUniqueName(dir, deleteSuffix); isDir && isLog && !isGuarding(dir, names) {
 			d.Disk().Remove(dir, next)
 			return
 		}

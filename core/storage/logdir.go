@@ -31,7 +31,9 @@ type LogDir struct {
 	reported  error                // the first error that Report got
 	onFailure func(*LogDir, error) // see Manager.OnDirFailure; nil while OpenManager runs
 	journal   *journal.Journal     // nil until a log needs it
-	noSpace   error                // a noSpaceError
+	// journalSerial is the journal's LeastSerial after the start's replay.
+	journalSerial int64
+	noSpace       error // a noSpaceError
 
 	indexLoads loadQueue
 
@@ -213,12 +215,13 @@ func (d *LogDir) readOffsets(file string, into *map[event.Partition]int64, next 
 
 // checkpoint writes the recovery points, log starts and high watermarks of the directory's logs, where they have changed.
 func (d *LogDir) checkpoint(o offsets, done func(error)) {
+	generations := d.withJournalSerial(o.generations)
 	steps(done,
 		func(next func(error)) { d.writeLowerable(recoveryPointFile, d.points, o.points, next) },
 		func(next func(error)) { d.writeLowerable(logStartFile, d.starts, o.starts, next) },
 		func(next func(error)) { d.writeLowerable(replicationFile, d.highWatermarks, o.highWatermarks, next) },
 		func(next func(error)) { d.writeCleaned(o.cleaned, next) },
-		func(next func(error)) { d.writeLowerable(generationFile, d.generations, o.generations, next) },
+		func(next func(error)) { d.writeLowerable(generationFile, d.generations, generations, next) },
 		d.writeScrubMark)
 }
 

@@ -15,6 +15,10 @@ const Dir = "lockstep+journal-0"
 // obstacle is the directory on which other brokers fail.
 const obstacle = Dir + "/00000000000000000000.log"
 
+// Guard is an empty directory whose name Apache Kafka rejects before it opens any log. Each release
+// takes it for a deleted log, so none leaves it behind.
+const Guard = "lockstep+journal-1.-delete"
+
 // syncsAtOnce is how many members are fsynced at a time. They share the device's flushes.
 const syncsAtOnce = 16
 
@@ -73,11 +77,12 @@ func (j *Journal) tellWaiting() {
 }
 
 // open creates the files. Their first generation is random, so that neither an older journal nor a
-// client's record has a valid frame.
+// client's record has a valid frame. The clock keeps the serial rising if LeastSerial was lost.
 func (j *Journal) open() {
 	j.state, j.active, j.other = opening, &file{}, &file{}
 	j.active.generation = 1<<62 + j.Rand.Uint64N(1<<62)
 	j.other.generation = j.active.generation + 1
+	j.serial = max(j.LeastSerial, j.Loop.UnixMilli(), 1)
 	async.Steps(func(err error) {
 		switch {
 		case err != nil:
@@ -88,6 +93,7 @@ func (j *Journal) open() {
 			j.state = open
 		}
 	},
+		func(next func(error)) { j.Disk.Mkdir(Guard, next) },
 		func(next func(error)) { j.Disk.Mkdir(obstacle, next) },
 		func(next func(error)) { j.create(j.active, next) },
 		func(next func(error)) { j.create(j.other, next) },
@@ -170,6 +176,9 @@ func (j *Journal) close() {
 		j.dropMembers(j.active)
 		j.dropMembers(j.other)
 		j.dropWipe()
+		if j.hasFrames {
+			j.LeastSerial, j.hasFrames = j.serial+1, false
+		}
 		queue := j.queue
 		j.state, j.queue, j.zeros = closed, nil, nil
 		j.finish(queue)

@@ -89,7 +89,7 @@ func TestAppendsOfOneTurnShareAFrame(t *testing.T) {
 	want := frameHeaderSize
 	for _, f := range r.files {
 		commits = append(commits, r.write(f, 10))
-		want += entryHeaderSize + len(f.name) + 10
+		want += labelSize + entryHeaderSize + 2*len(f.name) + 10
 	}
 	for _, commit := range commits {
 		commit()
@@ -114,7 +114,7 @@ func TestAppendsOfOneTurnShareAFrame(t *testing.T) {
 }
 
 func TestJournalTakesOnlyWhatFitsInOneOfItsFiles(t *testing.T) {
-	const largest = 1000 - frameHeaderSize - entryHeaderSize - longestName
+	const largest = int64(1000 - frameHeaderSize - labelSize - entryHeaderSize - 2*longestName)
 	r := newRig(t, 1, 2000)
 	r.Takes(largest + 1)
 	if r.settle(); r.hasDir() {

@@ -9,7 +9,7 @@ import (
 func encode(generation uint64, name string, pos int64, data []byte) []byte {
 	f := frame{entries: []entry{{member: &member{name: name}, pos: pos, bytes: data}}}
 	f.size = frameHeaderSize + f.entries[0].size()
-	f.build(generation)
+	f.build(generation, 1)
 	f.seal()
 	return slices.Concat(f.bufs...)
 }

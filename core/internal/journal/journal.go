@@ -28,6 +28,9 @@ type Options struct {
 	Rand      *rand.Rand // differs in each process
 	MaxBytes  int64      // of both files together
 	OnFailure func(error)
+	// LeastSerial is above the serial of each journal that this disk has had. The journal raises it
+	// when it closes. The caller keeps it outside Dir for the next Replay.
+	LeastSerial int64
 }
 
 type state int8
@@ -46,12 +49,14 @@ type Journal struct {
 	state   state
 	failure error
 	opensAt scheduler.Instant // not before
+	serial  int64             // rises each time that it opens
 
 	active *file // takes frames
 	other  *file // is empty, unless isCheckpointing
 
 	queue           []entry
 	frame           frame // has entries while it is written
+	hasFrames       bool  // since it opened
 	isWoken         bool
 	isCheckpointing bool // or wiping
 	round           int  // counts the calls of syncAll
@@ -89,7 +94,7 @@ func New(o Options) *Journal {
 // Takes reports whether Append may be called in this turn, with up to so many bytes at a time. If
 // not, the caller has to fsync its file. A closed journal begins to open.
 func (j *Journal) Takes(bytes int64) bool {
-	if frameHeaderSize+entryHeaderSize+longestName+bytes > j.fileLimit() {
+	if int64(frameHeaderSize+labelSize+entryHeaderSize+2*longestName)+bytes > j.fileLimit() {
 		return false
 	}
 	if j.state == closed && j.Loop.Now() >= j.opensAt {
@@ -101,14 +106,17 @@ func (j *Journal) Takes(bytes int64) bool {
 // Append makes bytes durable that the caller has written at pos of a file. The file's name must be
 // durable, and lie in a directory of the root. The bytes are the journal's until done. Appends end
 // in their order.
-func (j *Journal) Append(name string, f disk.File, pos int64, bytes []byte, done func(error)) {
+func (j *Journal) Append(
+	name string, owner Owner, f disk.File, pos int64, bytes []byte, done func(error),
+) {
 	invariant.Check(j.state == open && len(name) <= longestName, "journal: Append without Takes")
-	m := j.members.hold(name, f)
+	m := j.members.hold(name, owner, f)
 	if m.end == 0 {
 		j.trace(m)
 	}
 	invariant.Check(pos >= m.end, "journal: a file with entries was truncated")
-	m.end, j.queue = pos+int64(len(bytes)), append(j.queue, entry{m, pos, bytes, done})
+	m.end = pos + int64(len(bytes))
+	j.queue = append(j.queue, entry{member: m, pos: pos, bytes: bytes, done: done})
 	j.wake()
 }
 
@@ -156,8 +164,12 @@ func (j *Journal) tendOther() {
 // fitting returns how many of the queued entries the active file can take.
 func (j *Journal) fitting() (n int) {
 	room := j.fileLimit() - j.active.end - frameHeaderSize
-	for ; n < len(j.queue) && j.queue[n].size() <= room; n++ {
-		room -= j.queue[n].size()
+	for ; n < len(j.queue); n++ {
+		e := &j.queue[n]
+		e.hasLabel = e.member.generation != j.active.generation // beginFrame drops repeated ones
+		if room -= e.size(); room < 0 {
+			break
+		}
 	}
 	return n
 }
@@ -169,10 +181,12 @@ func (j *Journal) beginFrame(n int) {
 	clear(j.queue[rest:])
 	j.queue = j.queue[:rest]
 	for i := range f.entries {
-		f.size += f.entries[i].size()
-		f.entries[i].member.enter(j.active)
+		e := &f.entries[i]
+		e.hasLabel = e.member.generation != j.active.generation
+		f.size += e.size()
+		e.member.enter(j.active)
 	}
-	if f.build(j.active.generation); f.size > inlineBytes {
+	if f.build(j.active.generation, j.serial); f.size > inlineBytes {
 		j.Loop.Offload(j.sealFunc, j.writeFunc)
 		return
 	}
@@ -185,7 +199,7 @@ func (j *Journal) write() {
 	a, f := j.active, &j.frame
 	pos := a.end
 	a.end += f.size
-	a.used = max(a.used, a.end)
+	a.used, j.hasFrames = max(a.used, a.end), true
 	invariant.Check(a.end <= j.fileLimit(), "journal: a file grows to %d bytes", a.end)
 	if a.end > a.size {
 		ahead := min(a.end, mostGrowth, j.fileLimit()-a.end)

@@ -10,6 +10,7 @@ import (
 // member is a file that a replay may write to. The journal keeps it open for the checkpoint.
 type member struct {
 	name       string
+	owner      Owner
 	file       disk.File
 	end        int64  // of its last entry
 	holds      int    // its unfinished entries, and the journal's files that list it
@@ -26,7 +27,7 @@ func directoryOf(name string) string {
 }
 
 // hold returns the member for a new entry.
-func (ms members) hold(name string, f disk.File) *member {
+func (ms members) hold(name string, owner Owner, f disk.File) *member {
 	dir := directoryOf(name)
 	for _, m := range ms[dir] {
 		if m.name == name && m.file == f {
@@ -35,7 +36,7 @@ func (ms members) hold(name string, f disk.File) *member {
 		}
 	}
 	f.Retain()
-	m := &member{name: name, file: f, holds: 1}
+	m := &member{name: name, owner: owner, file: f, holds: 1}
 	ms[dir] = append(ms[dir], m)
 	return m
 }

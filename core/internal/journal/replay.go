@@ -3,7 +3,6 @@ package journal
 import (
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strconv"
 
@@ -17,43 +16,107 @@ const (
 	pageBytes = 4 << 10
 )
 
-var errCorrupt = errors.New("it has a corrupt frame, so a power loss may have taken records")
+var (
+	errCorrupt  = errors.New("it has a corrupt frame, so a power loss may have taken records")
+	errOutdated = errors.New("it is outdated, as in a copy over an older copy, and is ignored")
+)
 
-// Replay writes the entries of a disk's journal to their files, makes those durable, and removes
-// the journal. It may be repeated after a crash.
+// Replay writes the entries of a disk's journal to the files that lack them, makes those durable,
+// and removes the journal. It may be repeated after a crash.
 type Replay struct {
 	Loop scheduler.Loop
 	Disk disk.Disk
-	// OnCorrupt gets each file of the journal that may lack entries. The others are replayed.
+	// LeastSerial is that of Options. A file with a lower serial is outdated. Run raises it.
+	LeastSerial int64
+	// OnCorrupt gets each file of the journal that is outdated or may lack entries. The others are
+	// replayed.
 	OnCorrupt func(name string, why error)
+	// Vet gets a file before the replay changes it, and says why it must not, or nil.
+	Vet func(t *Target, done func(objection, err error))
+	// OnMissing gets the last bytes that the journal has of a missing file.
+	OnMissing func(t *Target, last []byte, done func(error))
+	// OnSkipped gets each file that lacks entries, and is left as it is.
+	OnSkipped func(t *Target, why error)
 
 	Files, Entries int // the result
 
-	names  []string // of the files with entries
-	writes map[string][]write
+	files   []loaded
+	hasGaps bool // a frame is corrupt
+	targets []*Target
+}
+
+// loaded is a file of the journal.
+type loaded struct {
+	name   string
+	serial int64 // 0 if it has no label
+	writes []write
 }
 
 // Run does the replay.
 func (r *Replay) Run(done func(error)) {
 	r.Disk.List(Dir, func(names []string, err error) {
-		r.writes = map[string][]write{}
 		async.Steps(done,
 			func(next func(error)) { next(err) },
 			func(next func(error)) { // the names have equal lengths, so the older one comes first
-				load := func(i int, next func(error)) { r.load(names[i], next) }
+				load := func(i int, next func(error)) { r.load(names[i], names, next) }
 				async.Sequence(len(names), load, next)
 			},
 			func(next func(error)) {
-				apply := func(i int, next func(error)) { r.apply(r.names[i], next) }
-				async.Several(len(r.names), syncsAtOnce, apply, next)
+				r.findTargets()
+				apply := func(i int, next func(error)) { r.apply(r.targets[i], next) }
+				async.Several(len(r.targets), syncsAtOnce, apply, next)
 			},
 			func(next func(error)) { remove(r.Disk, next) })
 	})
 }
 
-func (r *Replay) load(name string, done func(error)) {
+// isRenamed reports whether a checkpoint has emptied a generation: the journal has a later one than
+// the next. The random generations of another journal are far away.
+func isRenamed(generation uint64, names []string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		other, err := strconv.ParseUint(name, 10, 64)
+		return err == nil && other > generation+1 && other-generation < 1<<32
+	})
+}
+
+// findTargets sorts the entries of the newest journal by their files.
+func (r *Replay) findTargets() {
+	least, byName := r.LeastSerial, map[string]*Target{}
+	for _, f := range r.files {
+		least = max(least, f.serial)
+	}
+	for _, f := range r.files {
+		if f.serial != 0 && f.serial < least {
+			r.OnCorrupt(f.name, errOutdated)
+			continue
+		}
+		if f.serial != 0 {
+			r.LeastSerial = f.serial + 1
+		}
+		for _, w := range f.writes {
+			name, isLabel := w.labelled()
+			t := byName[name]
+			if t == nil {
+				t = &Target{Name: name, Differs: -1}
+				byName[name] = t
+			}
+			if isLabel {
+				t.Owner = Owner(w.bytes)
+			} else if t.writes = append(t.writes, w); len(t.writes) == 1 {
+				r.targets = append(r.targets, t)
+			}
+		}
+	}
+}
+
+func (r *Replay) load(name string, names []string, done func(error)) {
 	generation, err := strconv.ParseUint(name, 10, 64)
 	if err != nil {
+		done(nil)
+		return
+	}
+	if isRenamed(generation, names) {
+		r.OnCorrupt(nameOf(generation), errOutdated)
 		done(nil)
 		return
 	}
@@ -65,6 +128,7 @@ func (r *Replay) load(name string, done func(error)) {
 		content := make([]byte, size)
 		read(f, content, 0, readBytes, func(err error) {
 			if f.Close(); errors.Is(err, disk.ErrIO) {
+				r.hasGaps = true
 				r.OnCorrupt(f.Name(), fmt.Errorf("%w; a power loss may have taken records", err))
 			} else if err != nil {
 				done(err)
@@ -105,56 +169,39 @@ func (r *Replay) take(content []byte, generation uint64, done func(error)) {
 	var isCorrupt bool
 	r.Loop.Offload(func() { all, isCorrupt = parse(content, generation) }, func() {
 		if isCorrupt {
+			r.hasGaps = true
 			r.OnCorrupt(nameOf(generation), errCorrupt)
 		}
+		f := loaded{name: nameOf(generation), writes: all}
 		for _, w := range all {
-			if r.writes[w.name] == nil {
-				r.names = append(r.names, w.name)
+			if _, isLabel := w.labelled(); isLabel {
+				f.serial = w.pos
 			}
-			r.writes[w.name] = append(r.writes[w.name], w)
 		}
+		r.files = append(r.files, f)
 		done(nil)
 	})
 }
 
-// apply leaves out a file that is missing, because an operator has removed it.
-func (r *Replay) apply(name string, done func(error)) {
-	r.Disk.List(path.Dir(name), func(names []string, err error) {
-		if errors.Is(err, disk.ErrNotExist) || err == nil && !slices.Contains(names, path.Base(name)) {
-			done(nil)
-			return
-		} else if err != nil {
-			done(err)
-			return
+// firstRun returns the first entries that follow each other in their file, and their bytes.
+func firstRun(all []write) (run []write, bufs [][]byte) {
+	for i, w := range all {
+		if i > 0 && w.pos != all[i-1].end() {
+			break
 		}
-		r.Disk.Open(name, func(f disk.File, _ int64, err error) {
-			if err != nil {
-				done(err)
-				return
-			}
-			all := r.writes[name]
-			r.Files, r.Entries = r.Files+1, r.Entries+len(all)
-			async.Steps(func(err error) { f.Close(); done(err) },
-				func(next func(error)) { writeAll(f, all, next) }, f.Sync)
-		})
-	})
+		bufs = append(bufs, w.bytes)
+	}
+	return all[:len(bufs)], bufs
 }
 
-// writeAll also writes bytes that the file seems to have: after a failed fsync only the page cache
-// may have them. Entries that follow each other in the file share a call.
+// writeAll makes one call for a run of entries.
 func writeAll(f disk.File, all []write, done func(error)) {
 	if len(all) == 0 {
 		done(nil)
 		return
 	}
-	bufs, end := [][]byte(nil), all[0].pos
-	for _, w := range all {
-		if w.pos != end {
-			break
-		}
-		bufs, end = append(bufs, w.bytes), end+int64(len(w.bytes))
-	}
-	run, rest := all[:len(bufs)], all[len(bufs):]
+	run, bufs := firstRun(all)
+	rest := all[len(run):]
 	f.WriteAt(bufs, run[0].pos, func(err error) {
 		async.Steps(done, func(next func(error)) {
 			if !errors.Is(err, disk.ErrIO) {
@@ -185,11 +232,15 @@ func (w *write) again(f disk.File, done func(error)) {
 
 // remove deletes the journal durably.
 func remove(d disk.Disk, done func(error)) {
-	d.Remove(Dir, func(err error) {
-		if err != nil && !errors.Is(err, disk.ErrNotExist) {
-			done(err)
-			return
+	removal := func(name string) func(func(error)) {
+		return func(next func(error)) {
+			d.Remove(name, func(err error) {
+				if errors.Is(err, disk.ErrNotExist) {
+					err = nil
+				}
+				next(err)
+			})
 		}
-		d.SyncDir(".", done)
-	})
+	}
+	async.Steps(done, removal(Guard), removal(Dir), func(next func(error)) { d.SyncDir(".", next) })
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/lockstep/lockstep/disk"
@@ -65,6 +66,9 @@ func TestReplayRestoresWhatAFaultHasSpared(t *testing.T) {
 			slices.Contains(r.corrupt, journal) != c.isCorrupt {
 			t.Errorf("%s: restored %v, corrupt %v", name, got, r.corrupt)
 		}
+		if isLost := strings.HasPrefix(name, "a removed"); slices.Contains(r.corrupt, "a-0/2.log") != isLost {
+			t.Errorf("%s: reported %v", name, r.corrupt)
+		}
 		want := len(slices.DeleteFunc(c.restored, func(is bool) bool { return !is }))
 		if replay.Files != want || replay.Entries != want {
 			t.Errorf("%s: %d files and %d entries, want %d", name, replay.Files, replay.Entries, want)
@@ -125,5 +129,73 @@ func TestEntriesAreParsedUpToTheFirstMalformedOne(t *testing.T) {
 		if all, isWhole := parseEntries(nil, slices.Concat(good, rest)); len(all) != 1 || isWhole {
 			t.Errorf("before %x: %d entries, whole: %t", rest, len(all), isWhole)
 		}
+	}
+}
+
+// An overwrite needs space on a copy-on-write file system.
+func TestReplayAfterAKillWritesNothing(t *testing.T) {
+	r := newRig(t, 1, 1<<20).opened()
+	for _, f := range r.files {
+		r.append(f, 3*pageBytes)
+	}
+	r.settle()
+	r.loop.Kill()
+	r.disk.Kill()
+	r.disk.FailWrites(disk.ErrNoSpace)
+	r.recover()
+}
+
+func TestReplayWritesWhatOnlyThePageCacheHas(t *testing.T) {
+	r := newRig(t, 1, 1<<20).opened()
+	r.append(r.files[0], 100)
+	r.settle()
+	r.disk.ForgetFailedSyncs(true)
+	r.disk.FailNextOf(isOfMember, simdisk.OpSync, disk.ErrIO)
+	if r.release("a-0") == nil {
+		t.Fatal("the fsync does not fail")
+	}
+	r.loop.Kill()
+	r.disk.Kill()
+	r.recover()
+}
+
+func TestFileThatComesBackIsIgnored(t *testing.T) {
+	for name, end := range map[string]func(*rig){
+		"after a checkpoint":   func(r *rig) { _ = r.release("a-0") },
+		"into a later journal": func(r *rig) { r.must(r.Close); r.opened().append(r.files[2], 1) },
+		"after a close":        func(r *rig) { r.must(r.Close) },
+	} {
+		r := newRig(t, 1, 1<<20).opened()
+		f := r.files[0]
+		r.append(f, 100)
+		r.settle()
+		old := r.journalFiles()[0]
+		content := slices.Clone(r.disk.Peek(old))
+		end(r)
+		r.must(func(done func(error)) { f.Truncate(0, done) })
+		r.must(f.Sync)
+		r.settle()
+		if r.losePower(); r.hasDir() {
+			r.LeastSerial = 0 // the journal's own files suffice
+		} else {
+			r.disk.TakeDir(Dir)
+		}
+		r.disk.Take(old, content)
+		r.must(r.newReplay().Run)
+		if len(r.disk.Peek(f.name)) > 0 || !slices.Equal(r.corrupt, []string{old}) {
+			t.Errorf("%s: %d bytes are back; reported %v", name, len(r.disk.Peek(f.name)), r.corrupt)
+		}
+	}
+}
+
+func TestJournalWithoutLabelsIsReplayed(t *testing.T) {
+	const generation = 1<<62 + 5
+	r := newRig(t, 1, 1<<20)
+	r.losePower()
+	r.disk.TakeDir(Dir)
+	r.disk.Take(nameOf(generation), encode(generation, "a-0/1.log", 0, []byte("one")))
+	r.LeastSerial = 1 << 50
+	if r.must(r.newReplay().Run); string(r.disk.Peek("a-0/1.log")) != "one" {
+		t.Errorf("the file has %q", r.disk.Peek("a-0/1.log"))
 	}
 }

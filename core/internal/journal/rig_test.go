@@ -116,7 +116,7 @@ func (r *rig) write(f *ownedFile, size int) (commit func()) {
 		}
 		place := r.begun
 		r.begun++
-		r.Append(f.name, f.File, int64(pos), b, func(err error) {
+		r.Append(f.name, Owner{1}, f.File, int64(pos), b, func(err error) {
 			if place != r.ended || (err != nil) != (len(r.failures) > 0) {
 				r.Fatalf("append %d ends as number %d with %v, after %v", place, r.ended, err, r.failures)
 			}
@@ -145,7 +145,12 @@ func (r *rig) hasDir() bool {
 
 func (r *rig) newReplay() *Replay {
 	report := func(name string, _ error) { r.corrupt = append(r.corrupt, name) }
-	return &Replay{Loop: r.loop, Disk: r.disk, OnCorrupt: report}
+	return &Replay{
+		Loop: r.loop, Disk: r.disk, LeastSerial: r.LeastSerial, OnCorrupt: report,
+		Vet:       func(_ *Target, done func(_, _ error)) { done(nil, nil) },
+		OnMissing: func(t *Target, _ []byte, done func(error)) { report(t.Name, nil); done(nil) },
+		OnSkipped: func(t *Target, why error) { report(t.Name, why) },
+	}
 }
 
 // recover replays the journal of a dead process, and expects all that was acknowledged to survive

@@ -18,7 +18,7 @@ func withSecret(t *testing.T) *rig {
 	f := r.files[0]
 	for range 2 {
 		r.append(r.files[2], 2*wipeBytes)
-		r.Append(f.name, f.File, int64(len(f.content)), secret, func(error) {})
+		r.Append(f.name, Owner{}, f.File, int64(len(f.content)), secret, func(error) {})
 		f.content = append(f.content, secret...)
 		r.settle()
 		r.must(func(done func(error)) { r.Release(f.name, done) })

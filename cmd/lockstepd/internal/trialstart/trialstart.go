@@ -65,6 +65,7 @@ func isInUse(root string) bool {
 
 type trial struct {
 	root    string
+	dirs    []string // that the current start has
 	found   []Finding
 	pending int // openings that have not ended
 }
@@ -79,6 +80,7 @@ func (t *trial) start(dirs []string) (err error) {
 			err = fmt.Errorf("cannot open the logs %s: %v", strings.Join(dirs, ", "), p)
 		}
 	}()
+	t.dirs = dirs
 	world := virtual.New(0)
 	world.StartWallClocksAt(time.Now().UnixMilli())
 	d := simdisk.New(world.Node(0), 0, simdisk.Options{})
@@ -161,6 +163,10 @@ func (t *trial) Emit(e *event.Event) {
 	case event.FileCorrupt:
 		effect = "A start rebuilds the file, or repairs its records from another replica"
 		if strings.Contains(problem, storage.JournalDir) {
+			if log := e.Partition.String(); strings.Contains(problem, "its records of ") &&
+				!slices.Contains(t.dirs, log) {
+				return // this start lacks the log on purpose
+			}
 			effect = "A start replays the rest, and fetches missing records from another replica"
 		}
 	case event.RecordsCorrupt:
