@@ -12,7 +12,8 @@ func (p *Partition) isOutOfSync() bool {
 }
 
 // checkStart precedes the first fetch of a log that may have lost its oldest segments. If the
-// leader's log starts earlier, the follower fetches all of it again.
+// leader's log starts earlier, or the log's files are from different moments, the follower fetches
+// all of it again.
 //
 // Counter-example without it: an operator removes all old files of B's log, with the manifest. B
 // joins the ISR and leads. Its followers take its log start, and delete the last copies.
@@ -23,9 +24,13 @@ func (f *following) checkStart() {
 	}
 	f.state = resetting
 	f.ask(earliestTimestamp, func(start int64) {
-		if start < p.log.LocalStartOffset() && p.isOutOfSync() {
+		why := startInDoubt
+		if p.log.IsMixed() {
+			why = filesMixed
+		}
+		if (why == filesMixed || start < p.log.LocalStartOffset()) && p.isOutOfSync() {
 			at := logOffset(start) // all records are unsaved: the leader's copy may be corrupt
-			if f.restart(restart{why: startInDoubt, at: at, unsaved: at}) != nil {
+			if f.restart(restart{why: why, at: at, unsaved: at}) != nil {
 				f.delay(p.m.cfg.FetchBackoff)
 				return
 			}

@@ -66,6 +66,7 @@ func TestRestartAssertsItsRow(t *testing.T) {
 		{restart{why: movedToStore}, false, "ends after the new start"},
 		{restart{why: movedToStore, at: 5}, false, "remote state does not match"},
 		{restart{why: startInDoubt}, false, "may be elected"},
+		{restart{why: filesMixed}, false, "may be elected"},
 		{restart{why: removalsMissed}, false, "may be elected"},
 		{restart{why: startWithinBatch}, false, "has records"},
 	} {

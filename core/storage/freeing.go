@@ -20,7 +20,6 @@ func (r *retention) deleteAtOnce(start int64, gone []*segment, done func(error))
 	f.running++
 	remove := func(next func(error)) { r.deleteBelow(start, gone, next) }
 	end := func(err error) {
-		l.manifest.saveSoon()
 		l.fail("delete segments", err)
 		done(offlineIf(err))
 		if f.running--; f.running > 0 {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/recovery"
 )
 
 // Kafka's files have no record of what a log should hold, and most have no checksum. So a log has a
@@ -15,8 +16,9 @@ import (
 //
 // A start takes a segment that differs from its description for corrupt. So the manifest loses a
 // description durably before that segment is deleted, truncated or replaced, and gains one only
-// when the files are durable. A file without a description is trusted. After Apache Kafka or an
-// older release has run for some seconds, the broker writes new manifests of the files it finds.
+// when the files are durable. A file without a description is trusted, unless the manifest
+// says that it lists all segments. After Apache Kafka or an older release has run for some seconds,
+// the broker writes new manifests of the files it finds.
 
 // ManifestFile is the name of the manifest in a log's directory.
 const ManifestFile = "segment-manifest"
@@ -30,7 +32,16 @@ const manifestVersion = 0
 
 // removableEntry stands in the place of an epoch, before manifest.removable. An entry of 0 comes
 // first and stands for manifest.hasGap: release 1.5.0 writes none, and reads it without effect.
+// A negative entry has the negated flags, and manifest.removable follows it even if that is 0.
 const removableEntry = -2
+
+// manifestFlags are the bits of such an entry.
+type manifestFlags int64
+
+const (
+	listsAll manifestFlags = 1 << iota // see recovery.Complete
+	isMixed                            // see Log.IsMixed
+)
 
 // manifest is the content of a ManifestFile.
 type manifest struct {
@@ -40,6 +51,7 @@ type manifest struct {
 	epochs     []EpochEntry  // that start before the last of these segments
 	removable  int64         // see Log.Removable
 	hasGap     bool          // see manifestWriter.noteGap
+	flags      manifestFlags
 }
 
 // description is what a manifest has of one segment.
@@ -67,7 +79,14 @@ func checksum(b []byte) uint32 { return crc32.Update(1, castagnoli, b) }
 func (m *manifest) equals(other *manifest) bool {
 	return m.topicID == other.topicID && slices.Equal(m.segments, other.segments) &&
 		slices.Equal(m.epochs, other.epochs) && m.removable == other.removable &&
-		m.hasGap == other.hasGap
+		m.hasGap == other.hasGap && m.flags == other.flags
+}
+
+func (m *manifest) listing() recovery.Listing {
+	if m.flags&listsAll != 0 {
+		return recovery.Complete
+	}
+	return recovery.Partial
 }
 
 // find returns the description of the segment at a base offset, or nil.
@@ -101,7 +120,10 @@ func (m *manifest) marshal(p event.Partition) []byte {
 	if m.hasGap {
 		put(removableEntry, 0)
 	}
-	if m.removable > 0 {
+	if m.flags != 0 {
+		put(removableEntry, -int64(m.flags))
+	}
+	if m.removable > 0 || m.flags != 0 {
 		put(removableEntry, m.removable)
 	}
 	return binary.BigEndian.AppendUint32(b, manifestSum(p, b))
@@ -137,10 +159,13 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 		})
 	}
 	for len(b) > 0 {
-		if key, offset := next(), next(); key == removableEntry {
-			m.removable, m.hasGap = offset, m.hasGap || offset == 0
-		} else {
+		switch key, offset := next(), next(); {
+		case key != removableEntry:
 			m.epochs = append(m.epochs, EpochEntry{int32(key), offset})
+		case offset < 0:
+			m.flags = manifestFlags(-offset)
+		default:
+			m.removable, m.hasGap = offset, m.hasGap || offset == 0 && m.flags == 0
 		}
 	}
 	if err != nil {

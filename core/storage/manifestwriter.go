@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/disk"
@@ -22,21 +23,30 @@ type manifestWriter struct {
 	removals int
 	hasGap   bool // see noteGap
 
+	isMixed      bool // see Log.IsMixed
+	hasLostFirst bool // recovery has set the first segment aside, on the manifest's word alone
+
 	isRenamed bool // since the last syncWithdrawal
 }
 
-// IsStartInDoubt reports whether the log may have lost its oldest segments with its manifest. Only
+// IsStartInDoubt reports whether the log may have lost its oldest segments, or IsMixed. Only
 // another replica can tell.
-func (l *Log) IsStartInDoubt() bool { return l.manifest.isLost }
+func (l *Log) IsStartInDoubt() bool {
+	return l.manifest.isLost || l.manifest.hasLostFirst || l.manifest.isMixed
+}
+
+// IsMixed reports whether a start has found files of different moments in the log, and AcceptStart
+// has not run since. Any of its records may then be missing or outdated.
+func (l *Log) IsMixed() bool { return l.manifest.isMixed }
 
 // IsDescribed reports whether the manifest can tell each segment from another log's.
 func (l *Log) IsDescribed() bool { return !l.manifest.isDue && l.active.size > 0 }
 
 // AcceptStart ends that doubt.
 func (l *Log) AcceptStart() {
-	if l.manifest.isLost {
-		l.manifest.isLost = false
-		l.manifest.saveSoon()
+	if w := &l.manifest; l.IsStartInDoubt() {
+		w.isLost, w.hasLostFirst, w.isMixed = false, false, false
+		w.saveSoon()
 	}
 }
 
@@ -54,6 +64,9 @@ func (w *manifestWriter) current() manifest {
 	m := manifest{generation: w.stored.generation + 1, topicID: l.topicID, removable: l.Removable()}
 	m.hasGap = w.hasGap
 	m.segments = make([]description, 0, l.segments.tree.Len())
+	hasFile := func(g *segment) bool { return g.file != nil }
+	isPartial := len(l.retention.leaving) > 0 || slices.ContainsFunc(l.segments.dropped, hasFile)
+	lacksOne := false
 	l.segments.tree.Ascend(func(g *segment) bool {
 		d := description{g.base, g.size, g.sums, g.maxTimestamp, g.maxTimestampOffset}
 		if !l.isSettled(g) {
@@ -62,11 +75,20 @@ func (w *manifestWriter) current() manifest {
 				d.sums.firstBatch = g.sums.firstBatch
 			}
 		}
-		if g.named && !g.isReplaced {
+		isListed := g.named && !g.isReplaced
+		if isListed {
 			m.segments = append(m.segments, d)
 		}
+		isPartial = isPartial || g.isReplaced || g.cuts > 0 || isListed && lacksOne
+		lacksOne = lacksOne || !isListed
 		return true
 	})
+	if !isPartial {
+		m.flags |= listsAll
+	}
+	if w.isMixed {
+		m.flags |= isMixed
+	}
 	if n := len(m.segments); n > 0 {
 		epochs := epochCache{l.Epochs()}
 		epochs.truncateFromEnd(m.segments[n-1].base)
@@ -105,7 +127,7 @@ func (w *manifestWriter) save(done func(error)) {
 		unlessOutdated(func(next func(error)) { d.Rename(tmp, name, next) }),
 		unlessOutdated(func(next func(error)) {
 			w.stored.segments, w.stored.epochs, w.stored.topicID = m.segments, m.epochs, m.topicID
-			w.stored.removable, w.stored.hasGap = m.removable, m.hasGap
+			w.stored.removable, w.stored.hasGap, w.stored.flags = m.removable, m.hasGap, m.flags
 			next(nil)
 		}),
 		func(next func(error)) { d.SyncDir(l.dir, next) },

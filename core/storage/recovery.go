@@ -23,13 +23,13 @@ func Open(e *env.Env, o OpenOptions, done func(*Log, error)) {
 	l := newLog(e, &o)
 	l.cleaned = o.CleanedUpTo
 	r := &logReader{job: newJob(l, nil, samePositions), o: &o}
-	swaps := &interruptedSwaps{job: r.job}
+	swaps := &interruptedSwaps{job: r.job, generation: o.generation}
 	steps(func(err error) {
 		if err == nil {
 			done(l, nil)
 			return
 		}
-		for _, g := range slices.Concat(r.all, l.segments.all()) {
+		for _, g := range slices.Concat(r.all, r.returned, l.segments.all()) {
 			g.close()
 		}
 		done(nil, fmt.Errorf("storage: open %s: %w", o.Dir, err))
@@ -43,6 +43,8 @@ func Open(e *env.Env, o OpenOptions, done func(*Log, error)) {
 		})
 }
 
+var errMixed = errors.New("its files are from different moments, as in a copy of a running broker")
+
 // opener carries out a plan. A crash after any of its steps leaves a log that can be opened.
 type opener struct {
 	*logReader
@@ -53,11 +55,14 @@ type opener struct {
 func (p *opener) run(done func(error)) {
 	l := p.log
 	p.reportEpochs()
-	l.cases, l.epochs.entries = p.plan.Cases, epochsFromPlan(p.plan.Epochs)
+	if l.manifest.isMixed = p.plan.IsMixed; p.plan.IsMixed {
+		l.reportFile(l.dir, errMixed)
+	}
+	l.cases, l.epochs.entries = l.cases|p.plan.Cases, epochsFromPlan(p.plan.Epochs)
 	steps(done,
-		p.sweep, p.dropManifest, p.writeTopicID, p.createMissing, p.keepSegments,
-		p.withdrawManifest, p.removeRest, p.cutTail, p.begin, p.learnAge, p.bound, p.settle,
-		p.loadProducers,
+		p.removeReturned, p.sweep, p.dropManifest, p.writeTopicID, p.createMissing,
+		p.keepSegments, p.withdrawManifest, p.removeRest, p.cutTail, p.begin, p.learnAge, p.bound,
+		p.settle, p.loadProducers,
 		func(next func(error)) { l.incomplete.saveMark(l, next) },
 		p.writeAborted,
 		func(next func(error)) { l.incomplete.removeMarks(l, next) },
@@ -154,6 +159,7 @@ func (p *opener) keepSegments(next func(error)) {
 	l := p.log
 	sequence(len(p.plan.Kept), func(i int, next func(error)) {
 		g, kept := p.all[i], &p.plan.Kept[i]
+		g.repairsWhole = kept.RepairsWhole
 		if recovery.Offset(g.base) >= p.plan.ReindexFrom {
 			g.aborted.entries = nil
 		}
@@ -345,7 +351,8 @@ func (p *opener) updateManifest(next func(error)) {
 		l.reportFile(l.path(ManifestFile),
 			fmt.Errorf("%w, and so may be records before offset %d", errMissing, l.localStart))
 	}
-	if len(w.stored.segments) > 0 {
+	w.isLost = w.isLost && !w.isMixed // the manifest records that doubt, which includes this one
+	if len(w.stored.segments) > 0 || w.isMixed {
 		w.save(next)
 		return
 	}

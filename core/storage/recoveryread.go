@@ -31,6 +31,7 @@ type logReader struct {
 	storedTopicID      [16]byte // in partition.metadata; zero if that is missing or corrupt
 	hasCorruptManifest bool
 	suspects           []*segment // whose files differ from the manifest
+	returned           []*segment // see recovery.Returned; they are not in all
 }
 
 // fileNames are the entries of a directory, in order.
@@ -108,8 +109,8 @@ func (r *logReader) read(names fileNames, done func(error)) {
 	}
 	r.disk.Disk, l.env.Disk = l.env.Disk, &r.disk
 	steps(func(err error) { l.env.Disk = r.disk.Disk; done(err) },
-		r.readManifest, r.readTopicID, r.readEpochs, r.openSegments, r.readFirstBatch,
-		r.readOldSegments, r.readTail,
+		r.readManifest, r.readTopicID, r.readEpochs, r.openSegments, r.leaveReturnedOut,
+		r.readFirstBatch, r.readOldSegments, r.readTail,
 		r.walkSegments, r.readTxnIndexes)
 }
 
@@ -150,18 +151,27 @@ func (r *logReader) readManifest(next func(error)) {
 	w.isLost = required > 0 && !l.home.isInherited && !r.found.IsNew
 	if !r.names.has(ManifestFile) || l.home == nil || l.home.isInherited {
 		w.isLost = w.isLost && !r.names.has(nextManifestFile)
+		switch {
+		case w.isLost:
+			r.found.Listing = recovery.Lost
+		case l.home != nil && !l.home.isInherited:
+			r.found.Listing = recovery.Unwritten
+		}
 		next(nil)
 		return
 	}
+	r.found.Listing = recovery.Lost
 	l.readDerived(l.path(ManifestFile), func(b []byte) error {
 		m, err := parseManifest(b, l.partition)
 		if err != nil {
 			return err
 		}
 		if m.generation < required {
+			r.found.Listing = recovery.Outdated
 			return fmt.Errorf("%w: it is older than %s requires", ErrCorrupt, generationFile)
 		}
 		w.stored, w.isLost, w.hasGap, l.removals.offset = m, false, m.hasGap, m.removable
+		r.found.Listing, r.found.WasMixed = m.listing(), m.flags&isMixed != 0
 		if n := len(m.segments); n > 0 {
 			r.found.Manifest = epochsToPlan(m.epochs)
 			r.found.ManifestEnd = recovery.Offset(m.segments[n-1].base)
@@ -263,7 +273,8 @@ func (r *logReader) addSegment(g *segment, f disk.File, size int64) {
 	_, isMissing := f.(absentFile)
 	g.file, g.size, g.named = f, size, true // the opener's settle sees to the name
 	l.segments.tree.ReplaceOrInsert(g)
-	if d := l.manifest.stored.find(g.base); d != nil {
+	d := l.manifest.stored.find(g.base)
+	if d != nil {
 		g.sums, g.isDescribed = d.sums, d.size != unsettled
 		hasOtherSize := g.isDescribed && d.size != size
 		if isMissing {
@@ -282,10 +293,24 @@ func (r *logReader) addSegment(g *segment, f disk.File, size int64) {
 	}
 	r.found.Segments = append(r.found.Segments, recovery.Segment{
 		Base: recovery.Offset(g.base), Size: recovery.Size(g.size),
-		IsDescribed: g.isDescribed, IsMissing: isMissing,
+		IsListed: d != nil, IsDescribed: g.isDescribed, IsMissing: isMissing,
+		IsShort: size < g.size, IsLong: size > g.size,
 		LacksIndex: !r.names.has(fileName(g.base, indexSuffix)) ||
 			!r.names.has(fileName(g.base, timeIndexSuffix)),
 	})
+}
+
+// leaveReturnedOut goes on without the segments that the log has removed.
+func (r *logReader) leaveReturnedOut(next func(error)) {
+	l, f := r.log, &r.found
+	for _, i := range slices.Backward(recovery.Returned(f)) {
+		g := r.all[i]
+		l.segments.tree.Delete(g)
+		l.manifest.hasLostFirst, f.HasReturned = i == 0, true
+		r.returned = append(r.returned, g)
+		r.all, f.Segments = slices.Delete(r.all, i, i+1), slices.Delete(f.Segments, i, i+1)
+	}
+	next(nil)
 }
 
 func (r *logReader) readFirstBatch(next func(error)) {

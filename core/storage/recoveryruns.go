@@ -163,9 +163,11 @@ func addRun(all []recovery.Run, s *Span) []recovery.Run {
 		kinds := [...]recovery.Kind{
 			SpanValid: recovery.Valid, SpanCorrupt: recovery.Corrupt, SpanTorn: recovery.Torn,
 		}
+		overlap, _ := s.Problem.(overlapError)
 		all = append(all, recovery.Run{
 			Kind: kinds[s.Kind], Pos: recovery.Position(s.Pos), From: recovery.Offset(s.From),
 			HasHeader: h.Size > 0, Epoch: h.LeaderEpoch, IsShort: s.isCut,
+			IsForeign: s.Problem == errForeign, Overlaps: overlap.continues,
 		})
 	}
 	run := &all[len(all)-1]

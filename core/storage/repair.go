@@ -32,6 +32,8 @@ type repair struct {
 	seg    *segment
 	ranges []corruptRange
 
+	isWidened bool // see widen
+
 	omitted []OffsetRange // the parts of the ranges that were below the log start
 }
 
@@ -57,7 +59,15 @@ func startRepair(l *Log, g *segment, source RepairSource, done func(error)) {
 		done(errAbandoned)
 		return
 	}
-	newRepair(l, g, source).run(done)
+	r := newRepair(l, g, source)
+	r.run(func(err error) {
+		if r.isWidened && errors.Is(err, ErrNoGoodCopy) {
+			g.postponements++
+			startRepair(l, g, source, done)
+			return
+		}
+		done(err)
+	})
 }
 
 // newRepair begins a rewrite. A segment without corrupt ranges needs no source.
@@ -70,7 +80,8 @@ func newRepair(l *Log, g *segment, source RepairSource) *repair {
 
 func (r *repair) run(done func(error)) {
 	steps(func(err error) { r.cleanUp(err, func(err error) { r.conclude(err); done(err) }) },
-		r.findCopies, r.closeSegment, r.create, r.write, r.persist, r.saveLogStart, r.swap)
+		r.findCopies, r.closeSegment, r.widen, r.create, r.write, r.persist, r.saveLogStart,
+		r.swap)
 }
 
 func (r *repair) conclude(err error) {
@@ -126,6 +137,17 @@ func (r *repair) closeSegment(done func(error)) {
 			}
 			next(nil)
 		})
+}
+
+// widen makes one range of a segment whose valid batches may be outdated. It stops doing so if the
+// other replicas answer and lack some of those batches: they may need this one's for their repair.
+func (r *repair) widen(done func(error)) {
+	g := r.seg
+	r.isWidened = g.repairsWhole && len(r.ranges) > 0 && g.postponements < mostPostponements
+	if r.isWidened {
+		r.ranges = []corruptRange{{from: g.base, to: r.upTo, end: g.size}}
+	}
+	done(nil)
 }
 
 // write writes the valid batches of the segment and the copies of the others, in order.

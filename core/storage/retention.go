@@ -206,6 +206,7 @@ func (r *retention) deleteBelow(start int64, gone []*segment, done func(error)) 
 	end := func(err error) {
 		isGone := func(g *segment) bool { return slices.Contains(gone, g) }
 		r.leaving = slices.DeleteFunc(r.leaving, isGone)
+		l.manifest.saveSoon() // it lists all segments again
 		done(err)
 	}
 	steps(end,

@@ -44,6 +44,8 @@ type segment struct {
 	isReplaced  bool // a swap is about to remove its files
 	isForeign   bool // see foreignsegment.go
 
+	repairsWhole bool // see recovery.Kept
+
 	corrupt       []corruptRange // in order
 	misplaced     []uint32       // the CRCs of batches whose offsets other replicas contradict
 	postponements int            // see mostPostponements

@@ -32,6 +32,14 @@ type SegmentCheck struct {
 	blamesLast bool // the error may be the fault of the last batch that was added
 }
 
+// overlapError is about a batch that passes the end of its segment.
+type overlapError struct {
+	error
+	continues bool // it begins where its predecessor ends, so its offset is not corrupt
+}
+
+func (e overlapError) Unwrap() error { return e.error }
+
 // NewSegmentCheck checks batches within the offsets [base, end). epochs may be empty.
 func NewSegmentCheck(base, end int64, epochs []EpochEntry) *SegmentCheck {
 	return &SegmentCheck{next: base, end: end, epochs: epochCache{epochs}}
@@ -66,8 +74,9 @@ func (c *SegmentCheck) addHeader(b record.Batch) error {
 		c.blamesLast = c.followsGap
 		return fmt.Errorf("%w: a batch at offset %d follows offset %d", ErrCorrupt, base, c.next-1)
 	case b.LastOffsetDelta() < 0 || int64(b.LastOffsetDelta()) >= c.end-base:
-		return fmt.Errorf("%w: a batch at offset %d exceeds its segment, which ends at %d",
-			ErrCorrupt, base, c.end)
+		return overlapError{fmt.Errorf(
+			"%w: a batch at offset %d exceeds its segment, which ends at %d",
+			ErrCorrupt, base, c.end), base == c.next}
 	case isForeign:
 		c.foreign++
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -72,6 +73,8 @@ func (a *setAside) open(p *opener, next func(error)) {
 		}
 	}
 	a.folder = damagedPrefix + strconv.Itoa(last+1)
+	at, _ := slices.BinarySearch(p.names, a.folder+"/")
+	p.names = slices.Insert(p.names, at, a.folder+"/")
 	l := p.log
 	steps(next,
 		func(next func(error)) { l.env.Disk.Mkdir(l.path(a.folder), next) },
@@ -127,6 +130,32 @@ func (p *opener) saveSegment(g *segment, next func(error)) {
 			},
 			func(next func(error)) { l.env.Disk.SyncDir(l.path(p.aside.folder), next) })
 	})
+}
+
+// removeReturned moves the segments that are no part of the log to a directory of their own. The
+// log loses no record by that. A snapshot at such a segment's base may be of another history.
+func (p *opener) removeReturned(next func(error)) {
+	if len(p.returned) == 0 {
+		next(nil)
+		return
+	}
+	l, aside := p.log, &setAside{}
+	hasReturned := func(base int64) bool {
+		return slices.ContainsFunc(p.returned, func(g *segment) bool { return g.base == base })
+	}
+	move := func(i int, next func(error)) {
+		name := fileName(p.returned[i].base, logSuffix)
+		l.reportFile(l.path(name), fmt.Errorf("the log has removed it before; moved to %s",
+			l.fullPath(l.path(aside.folder))))
+		p.returned[i].close()
+		l.env.Disk.Rename(l.path(name), path.Join(l.path(aside.folder), name), next)
+	}
+	steps(next,
+		func(next func(error)) { l.removeSnapshots(hasReturned, next) },
+		func(next func(error)) { aside.open(p, next) },
+		func(next func(error)) { sequence(len(p.returned), move, next) },
+		func(next func(error)) { l.env.Disk.SyncDir(l.path(aside.folder), next) },
+		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 }
 
 // saveAll keeps the segments of a log that begins again, if the plan says so.

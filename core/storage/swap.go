@@ -12,6 +12,8 @@ import (
 type interruptedSwaps struct {
 	job
 	names fileNames // of the directory; after end, without these swaps
+
+	generation int64 // that the manifest must have
 }
 
 // end removes what each swap replaces, and gives it its name. Recovery makes its indexes again.
@@ -19,7 +21,9 @@ func (p *interruptedSwaps) end(done func(error)) {
 	var swaps []int64
 	steps(done, p.list, p.dropSplits,
 		func(next func(error)) {
-			swaps = p.names.offsets(logSuffix + swapSuffix)
+			p.findSwaps(func(bases []int64, err error) { swaps = bases; next(err) })
+		},
+		func(next func(error)) {
 			finish := func(i int, next func(error)) { p.finishSwap(swaps[i], next) }
 			sequence(len(swaps), finish, next)
 		},
@@ -30,6 +34,27 @@ func (p *interruptedSwaps) end(done func(error)) {
 			}
 			p.list(next)
 		})
+}
+
+// findSwaps leaves out the files of swaps that have ended before. The opener removes those.
+func (p *interruptedSwaps) findSwaps(done func(bases []int64, err error)) {
+	l, bases := p.log, p.names.offsets(logSuffix+swapSuffix)
+	if len(bases) == 0 || !p.names.has(ManifestFile) || l.home == nil || l.home.isInherited {
+		done(bases, nil)
+		return
+	}
+	ReadFile(l.env.Disk, l.path(ManifestFile), func(b []byte, err error) {
+		if isCorruption(err) {
+			b, err = nil, nil // the logReader reports it
+		}
+		m, bad := parseManifest(b, l.partition)
+		isMissing := func(d description) bool { return !p.names.has(fileName(d.base, logSuffix)) }
+		if bad == nil && m.generation >= p.generation &&
+			l.cases.DropsSwaps(m.listing(), slices.ContainsFunc(m.segments, isMissing)) {
+			bases = nil
+		}
+		done(bases, err)
+	})
 }
 
 func (p *interruptedSwaps) list(next func(error)) {

@@ -6,10 +6,14 @@ import "strings"
 type question uint8
 
 const (
-	whatToWalk     question = iota // once for the log
+	finishSwaps    question = iota // once, if a segment's file has the suffix .swap
+	keepUnlisted                   // once, for the segments before the manifest's last one
+	whatToWalk                     // once for the log
 	keepSegment                    // for each walked segment but the first
 	keepRun                        // for each invalid run
 	keepWhatIsLeft                 // once, when the end of the batches is known
+	whatToRepair                   // for each segment that stays
+	trustLog                       // once, at the end
 	reportSnapshot                 // for each producer snapshot that the replay cannot parse
 )
 
@@ -29,7 +33,11 @@ const (
 	removeAll   // the log begins again at its log start
 	setAllAside // likewise, and keeps a copy
 
-	removeQuietly // the replay derives the snapshot from the batches
+	setAside    // the segments are no part of the log
+	repairWhole // the repair also replaces the segment's valid batches, if it can
+	fetchAgain  // see Plan.IsMixed
+
+	removeQuietly // the log has all that the file was made from
 )
 
 // Proof is the evidence for the offset at which a log ends.
@@ -56,12 +64,21 @@ type row struct {
 
 // facts is all that the rows look at. Each question has its own group.
 type facts struct {
+	// finishSwaps
+	isAsListed bool // the manifest is Complete, and each of its segments has a file
+
+	// keepUnlisted
+	hasReturned bool // see Returned
+
 	// whatToWalk
 	isNew          bool
 	wasNeverClosed bool // it is empty, has no index, and a clean shutdown has not listed it
 	hasLateEpochs  bool // the epochs begin after the first batch
 	lacksEpochs    bool // the epoch checkpoint is missing or corrupt
 	hasOtherEpochs bool // than the manifest
+	lacksManifest  bool // see Findings.lacksManifest
+	passesManifest bool // a segment follows the manifest's last one, and no walk would begin there
+	isUnconfirmed  bool // see Findings.isUnconfirmed
 	isClean        bool
 	lacksActive    bool // the manifest has an unsettled segment whose file is missing
 	hasOddTail     bool // see isAsClosed
@@ -82,12 +99,29 @@ type facts struct {
 	endsBeforeStart bool
 	isTrusted       bool // the case is clean-shutdown
 
+	// whatToRepair
+	lacksEnd bool // the file is shorter than its description
+
+	// trustLog
+	wasMixed      bool
+	isOutdated    bool // the manifest
+	hasUnlisted   bool // a segment that the manifest lacks
+	hasChanged    bool // a segment that it has is missing, or another file
+	grewAfterStop bool // a segment follows the last one that a clean shutdown has listed
+	hasMisfit     bool // see decision.isMisfit
+
 	// reportSnapshot
 	hasChecksum bool // in the manifest, or from a clean shutdown
 }
 
 // table has all cases. docs/corruption.md lists them for operators.
 var table = [...]row{
+	// A log takes the old segments out of its manifest before a swap begins.
+	{"returned-swap", finishSwaps, removeQuietly, "", func(f *facts) bool { return f.isAsListed }},
+
+	// Its records were truncated, or a compaction has removed them and maybe their tombstones.
+	{"returned-segment", keepUnlisted, setAside, "", func(f *facts) bool { return f.hasReturned }},
+
 	{"new-log", whatToWalk, walkAll, ByBatches, func(f *facts) bool { return f.isNew }},
 	// The shutdown did not wait for the log's creation, so it has not closed the log.
 	{"created-at-shutdown", whatToWalk, walkAll, ByBatches,
@@ -97,8 +131,14 @@ var table = [...]row{
 	// 0 again, with batches of no known epoch.
 	{"late-epochs", whatToWalk, walkAll, ByBatches, func(f *facts) bool { return f.hasLateEpochs }},
 	{"no-epochs", whatToWalk, walkAll, ByBatches, func(f *facts) bool { return f.lacksEpochs }},
+	// Only the manifest confirms the epochs and the transaction indexes of closed segments.
+	{"no-manifest", whatToWalk, walkAll, ByBatches, func(f *facts) bool { return f.lacksManifest }},
 	{"other-epochs", whatToWalk, walkFromManifestEnd, ByBatches,
 		func(f *facts) bool { return f.hasOtherEpochs }},
+	{"past-manifest", whatToWalk, walkFromManifestEnd, ByBatches,
+		func(f *facts) bool { return f.passesManifest }},
+	{"unconfirmed-shutdown", whatToWalk, walkFromManifestEnd, ByBatches,
+		func(f *facts) bool { return f.isUnconfirmed }},
 	{"crash", whatToWalk, walkFromRecoveryPoint, ByBatches,
 		func(f *facts) bool { return !f.isClean }},
 	{"missing-active-segment", whatToWalk, walkFromRecoveryPoint, ByBatches,
@@ -135,6 +175,17 @@ var table = [...]row{
 	{"ends-before-log-start", keepWhatIsLeft, removeAll, ByCheckpoint,
 		func(f *facts) bool { return f.endsBeforeStart }},
 
+	// The file may be from before a truncation or a compaction, and its first batch the same.
+	{"short-segment", whatToRepair, repairWhole, "", func(f *facts) bool { return f.lacksEnd }},
+
+	// No crash leaves these, and nothing tells which of the files are current.
+	{"mixed-before", trustLog, fetchAgain, "", func(f *facts) bool { return f.wasMixed }},
+	{"mixed-manifest", trustLog, fetchAgain, "", func(f *facts) bool { return f.isOutdated }},
+	{"mixed-segments", trustLog, fetchAgain, "",
+		func(f *facts) bool { return f.hasUnlisted && f.hasChanged }},
+	{"mixed-shutdown", trustLog, fetchAgain, "", func(f *facts) bool { return f.grewAfterStop }},
+	{"mixed-batches", trustLog, fetchAgain, "", func(f *facts) bool { return f.hasMisfit }},
+
 	// A log writes a new snapshot in place, and records its checksum only after the fsync.
 	{"torn-snapshot", reportSnapshot, removeQuietly, "",
 		func(f *facts) bool { return !f.hasChecksum }},
@@ -158,6 +209,12 @@ func (c *Cases) match(q question, f *facts) *row {
 // not a part of Decide, because a log reads only the snapshots that a replay needs, when it does.
 func (c *Cases) ExcusesSnapshot(hasChecksum bool) bool {
 	return c.match(reportSnapshot, &facts{hasChecksum: hasChecksum}) != nil
+}
+
+// DropsSwaps reports whether a log's .swap files are left from swaps that have ended. It is not a
+// part of Decide, because a swap changes which segments the log has.
+func (c *Cases) DropsSwaps(listing Listing, lacksListed bool) bool {
+	return c.match(finishSwaps, &facts{isAsListed: listing == Complete && !lacksListed}) != nil
 }
 
 // String lists the names in the order of the table, such as "crash, torn-write".

@@ -23,8 +23,11 @@ type Plan struct {
 	SetsAllAside bool // and keeps a copy of them
 
 	Lost Size // the bytes that leave the log
-	// IsShortened says that the log lacks records which it once had.
+	// IsShortened says that the log lacks records which it once had, or IsMixed.
 	IsShortened bool
+	// IsMixed says that the log's files are from different moments, as in a copy of a running
+	// broker. The plan drops nothing for that reason, but a follower fetches the whole log again.
+	IsMixed bool
 	// WithdrawsManifest says that the plan changes a segment which the manifest may describe.
 	WithdrawsManifest bool
 	// ReindexFrom is the base from which the transaction indexes are made again, or Never.
@@ -42,6 +45,8 @@ type Kept struct {
 	// WritesIndex says that the indexes of the reading are sealed and written. A segment with a
 	// corrupt range takes no more appends, even if it is the last one.
 	WritesIndex bool
+	// RepairsWhole says that the valid batches may be those of an earlier version of the file.
+	RepairsWhole bool
 
 	// The other fields are for a walked segment.
 	IsWalked bool
@@ -94,6 +99,7 @@ func Decide(f *Findings) Plan {
 	d.BatchesEnd, d.ReindexFrom = d.End.Offset, d.Reindex(f, f.Segments[:len(d.Kept)])
 	d.compareWithLogStart()
 	d.account()
+	d.compareWithManifest()
 	return d.Plan
 }
 

@@ -33,6 +33,18 @@ func shutDown(f *Findings) {
 	f.Snapshots, f.Tail = []Offset{10, 20}, &Tail{End: 20, IsValid: true}
 }
 
+// list gives the log a complete manifest with its first segments.
+func list(f *Findings, segments int) {
+	f.Listing, f.ManifestEnd = Complete, f.Segments[segments-1].Base
+	f.Manifest = f.Checkpoint.before(f.ManifestEnd)
+	for i := range segments {
+		f.Segments[i].IsListed, f.Segments[i].IsDescribed = true, i < segments-1
+	}
+}
+
+// rolled is a crash just after a roll, before the manifest has the new segment.
+func rolled(f *Findings) { list(f, 1); f.Marks.RecoveryPoint = 9 }
+
 // spoil changes the kind of the run that begins at an offset, and has all segments walked.
 func spoil(f *Findings, from Offset, kind Kind) *Run {
 	r := &f.Segments[from/10].Runs[from%10/5]
@@ -125,6 +137,56 @@ var examples = []struct {
 		f.Marks.HighWatermark = 20
 	}, outcome{end: End{15, ByBatches}, reindex: 10, lost: 100, copies: true}},
 
+	{"returned-segment, crash", func(f *Findings) { list(f, 2); f.HasReturned = true },
+		outcome{end: End{20, ByBatches}, reindex: 10}},
+	{"crash, short-segment", func(f *Findings) { list(f, 2); f.Segments[0].IsShort = true },
+		outcome{end: End{20, ByBatches}, reindex: 10}},
+	{"no-manifest", func(f *Findings) { f.Listing = Lost }, outcome{end: End{20, ByBatches}}},
+	{"no-manifest", func(f *Findings) {
+		shutDown(f)
+		f.Listing, f.Tail.HasChanged = Unwritten, true
+	}, outcome{end: End{20, ByBatches}}},
+	{"clean-shutdown", func(f *Findings) { shutDown(f); f.Listing = Unwritten }, // a full disk
+		outcome{end: End{20, ByShutdown}, reindex: Never}},
+	{"clean-shutdown", func(f *Findings) { shutDown(f); f.Marks.IsListed = false }, // of Kafka
+		outcome{end: End{20, ByShutdown}, reindex: Never}},
+	{"unconfirmed-shutdown", func(f *Findings) {
+		shutDown(f)
+		list(f, 2)
+		f.Marks.IsListed = false
+	}, outcome{end: End{20, ByBatches}, reindex: 10}},
+	{"past-manifest", func(f *Findings) { list(f, 1) }, outcome{end: End{20, ByBatches}}},
+	{"crash", rolled, outcome{end: End{20, ByBatches}}},
+
+	{"crash, mixed-before", func(f *Findings) { list(f, 2); f.WasMixed = true },
+		outcome{end: End{20, ByBatches}, reindex: 10}},
+	{"no-manifest, mixed-manifest", func(f *Findings) { f.Listing = Outdated },
+		outcome{end: End{20, ByBatches}}},
+	{"crash, corrupt-range, mixed-segments", func(f *Findings) {
+		rolled(f)
+		spoil(f, 0, Corrupt).IsForeign = true
+	}, outcome{end: End{20, ByBatches}, corrupt: 1}},
+	{"past-manifest, mixed-shutdown", func(f *Findings) { shutDown(f); list(f, 1) },
+		outcome{end: End{20, ByBatches}}},
+	{"crash, mixed-batches", func(f *Findings) { rolled(f); f.Segments[1].Runs[0].Epoch = 0 },
+		outcome{end: End{20, ByBatches}}},
+	{"crash, corrupt-segment-end, mixed-batches", func(f *Findings) {
+		rolled(f)
+		spoil(f, 5, Corrupt).Overlaps = true
+	}, outcome{end: End{20, ByBatches}, corrupt: 1}},
+	{"crash, mixed-batches", func(f *Findings) {
+		rolled(f)
+		f.Segments[0].Runs[1].To, f.Snapshots = 9, []Offset{10}
+	}, outcome{end: End{20, ByBatches}}},
+	{"crash, short-segment, mixed-batches", func(f *Findings) {
+		f.Checkpoint, f.Marks.RecoveryPoint = Epochs{{1, 0}}, 0
+		list(f, 2)
+		f.Segments[0].IsShort = true
+	}, outcome{end: End{20, ByBatches}}},
+	{"no-manifest, mixed-batches", func(f *Findings) {
+		f.Listing, f.Checkpoint = Lost, f.Checkpoint[:1]
+	}, outcome{end: End{20, ByBatches}}},
+
 	{"clean-shutdown, wrong-log-start", func(f *Findings) { shutDown(f); f.Marks.LogStart = 30 },
 		outcome{end: End{30, ByCheckpoint}, reindex: Never, lost: 400, copies: true}},
 	{"crash, ends-before-log-start", func(f *Findings) { f.Marks.LogStart = 30 },
@@ -146,10 +208,29 @@ func TestEachExampleGetsItsCasesAndItsPlan(t *testing.T) {
 			if p.Cases.String() != e.cases || got != e.want {
 				t.Errorf("cases %q with %+v, want %+v", p.Cases, got, e.want)
 			}
+			if p.IsMixed != strings.Contains(e.cases, "mixed-") ||
+				strings.Contains(e.cases, "short-segment") && !p.Kept[0].RepairsWhole {
+				t.Errorf("IsMixed is %t, and the segments are %+v", p.IsMixed, p.Kept)
+			}
 			if !reflect.DeepEqual(f, untouched) {
 				t.Errorf("Decide has changed its findings to %+v", f)
 			}
 		})
+	}
+}
+
+func TestOnlyAConfirmedManifestShowsAReturnedSegment(t *testing.T) {
+	f := &Findings{Listing: Complete, Segments: []Segment{
+		{Base: 0}, {Base: 5, IsListed: true}, {Base: 7}, {Base: 10, IsListed: true}, {Base: 20},
+	}}
+	if got := Returned(f); !slices.Equal(got, []int{0, 2}) {
+		t.Errorf("the segments %v have returned", got)
+	}
+	if f.Listing = Partial; Returned(f) != nil {
+		t.Error("a partial manifest drops segments")
+	}
+	if f.Listing, f.Segments[1].IsShort = Complete, true; Returned(f) != nil {
+		t.Error("a manifest that may be outdated drops segments")
 	}
 }
 
@@ -162,7 +243,12 @@ func TestEachCaseHasAnExampleAndIsDocumented(t *testing.T) {
 	if torn.ExcusesSnapshot(true) || !torn.ExcusesSnapshot(false) {
 		t.Error("a crash explains only a snapshot without a checksum")
 	}
-	tested := []string{torn.String()}
+	var swap Cases
+	if swap.DropsSwaps(Partial, false) || swap.DropsSwaps(Complete, true) ||
+		!swap.DropsSwaps(Complete, false) {
+		t.Error("a swap has ended only if the log has all segments of a complete manifest")
+	}
+	tested := []string{torn.String(), swap.String()}
 	for _, e := range examples {
 		tested = append(tested, strings.Split(e.cases, ", ")...)
 	}

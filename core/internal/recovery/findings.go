@@ -30,6 +30,11 @@ type Findings struct {
 	IsMetadata  bool // the log has no repair, and its snapshot has the epochs before its batches
 	MayBeTiered bool // its epochs also cover remote segments
 
+	Listing  Listing
+	WasMixed bool // the manifest says that an earlier start had Plan.IsMixed
+	// HasReturned says that Segments lacks those which Returned has named.
+	HasReturned bool
+
 	Marks        Marks
 	Segments     []Segment // that the directory or the manifest has, in order
 	Snapshots    []Offset  // of the producer snapshots, in order
@@ -50,6 +55,19 @@ type Findings struct {
 	IgnoresShutdown, IgnoresEpochs, IgnoresRecoveryPoint bool
 }
 
+// Listing is what the manifest says about the segments that it lacks.
+type Listing uint8
+
+// The kinds of a Listing.
+const (
+	Inherited Listing = iota // the log's last writer keeps no manifest
+	Unwritten                // the log has not written one yet, or has withdrawn it
+	Lost                     // the log directory requires one, and it is missing or corrupt
+	Outdated                 // the log directory requires a later one, so this one is ignored
+	Partial                  // the log was removing segments, or release 1.5.0 has written it
+	Complete                 // the log had no other segment, except for new ones at its end
+)
+
 // Marks is what the files of the log directory say about the log. Each offset may be outdated.
 type Marks struct {
 	IsClean  bool // the directory has the mark of a clean shutdown
@@ -66,6 +84,9 @@ type Segment struct {
 	Base Offset
 	Size Size // the manifest's if IsDescribed, else the file's
 
+	IsListed    bool // the manifest has it
+	IsShort     bool // the file has fewer bytes than its description
+	IsLong      bool // or more
 	IsDescribed bool // the manifest has it as closed and fsynced
 	IsMissing   bool // only the manifest has it
 	LacksIndex  bool // the offset index or the time index has no file
@@ -92,6 +113,11 @@ type Run struct {
 	Pos, End Position
 	From, To Offset // of an invalid run: all offsets between the valid batches around it
 	Records  int64  // in its valid batches
+	// IsForeign says that the run is a whole file, and another one than the manifest has.
+	IsForeign bool
+	// Overlaps says that the run begins with a batch whose only flaw is that it passes the base of
+	// the next segment.
+	Overlaps bool
 
 	// The other fields are from the run's first header, which may be wrong in an invalid run.
 	HasHeader bool

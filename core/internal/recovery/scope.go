@@ -51,6 +51,10 @@ func Survey(f *Findings) Scope {
 		g := &f.Segments[0]
 		known.wasNeverClosed = g.Size == 0 && g.LacksIndex && !g.IsMissing
 	}
+	s.Cases.match(keepUnlisted, &facts{hasReturned: f.HasReturned})
+	known.lacksManifest, known.isUnconfirmed = f.lacksManifest(), f.isUnconfirmed()
+	known.passesManifest = f.passesManifest() &&
+		(f.Marks.IsClean || f.Marks.RecoveryPoint >= f.Segments[f.lastListed()+1].Base)
 	s.chooseEpochs(f, &known)
 	r := s.Cases.match(whatToWalk, &known)
 	switch s.proof = r.proof; r.action {

@@ -26,6 +26,17 @@ var rareCases = map[string]string{
 	"corrupt-end-by-snapshot":   "needs damage to a log's last batch after a shutdown",
 	"corrupt-end-by-checkpoint": "needs damage to an idle log's last batch, and a crash",
 	"wrong-log-start":           "needs a wrong checkpoint with a right checksum",
+	"no-manifest":               "needs damage to one kind of file",
+	"past-manifest":             "needs a copy of a running node, or a returned last segment",
+	"unconfirmed-shutdown":      "needs damage to one kind of file",
+	"returned-segment":          "needs the return of one kind of file",
+	"returned-swap":             "needs the return of one kind of file",
+	"short-segment":             "needs damage to one kind of file",
+	"mixed-before":              "needs a second start before the first fetch",
+	"mixed-manifest":            "needs an earlier version of one kind of file",
+	"mixed-segments":            "needs a copy of a running node",
+	"mixed-shutdown":            "needs a copy of a running node, or a returned last segment",
+	"mixed-batches":             "needs a copy that spans a truncation or a new epoch",
 	"torn-snapshot":             "needs a power loss within one write",
 }
 

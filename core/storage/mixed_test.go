@@ -1,0 +1,71 @@
+package storage
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lockstep/lockstep/core/event"
+)
+
+// A compaction may have removed such a file's records, and then their tombstones.
+func TestAReturnedSegmentChangesNoAnswerOfASingleReplica(t *testing.T) {
+	for _, isClean := range []bool{true, false} {
+		for _, suffix := range []string{logSuffix, logSuffix + swapSuffix} {
+			s := describedScene(t, isClean)
+			s.restart()
+			s.log.SetHighWatermark(s.log.LogEndOffset())
+			want, bases := s.answers(), s.segmentsOf()
+			s.wait(3 * lateWriteDelay)
+			if s.must("checkpoint", s.m.Checkpoint); isClean {
+				s.must("shutdown", s.m.Shutdown)
+			}
+			old := batch(bases[1]+1, s.log.EpochAt(bases[1]+1), 1, 10, 1)
+			name := s.log.pathOf(bases[1]+1, suffix)
+			if err := s.disk.Put(name, old); err != nil {
+				t.Fatal(err)
+			}
+			s.restart()
+			s.log.SetHighWatermark(s.log.LogEndOffset())
+			isKept := slices.ContainsFunc(s.disk.Names(), func(n string) bool {
+				return strings.Contains(n, damagedPrefix) && bytes.Equal(s.disk.Peek(n), old)
+			})
+			if got := s.answers(); got != want || !slices.Equal(s.segmentsOf(), bases) ||
+				isKept != (suffix == logSuffix) || s.log.IsStartInDoubt() || s.log.shortened {
+				t.Errorf("clean=%t, %s: kept=%t, segments %v, answers\n%s\nwant\n%s",
+					isClean, name, isKept, s.segmentsOf(), got, want)
+			}
+		}
+	}
+}
+
+func TestAMixedLogKeepsItsRecordsAndItsMarkUntilItIsAccepted(t *testing.T) {
+	s := describedScene(t, false)
+	name := s.log.path(ManifestFile)
+	old := bytes.Clone(s.disk.Peek(name))
+	s.roll(s.log)
+	s.must("shutdown", s.m.Shutdown)
+	want := s.log.LogEndOffset()
+	s.disk.Overwrite(name, old)
+	for range 2 {
+		if s.restart(); !s.log.IsMixed() || s.log.LogEndOffset() != want {
+			t.Fatalf("mixed=%t, and the log ends at %d", s.log.IsMixed(), s.log.LogEndOffset())
+		}
+	}
+	s.log.AcceptStart()
+	s.wait(3 * lateWriteDelay)
+	if s.restart(); s.log.IsStartInDoubt() || s.count(event.FileCorrupt) > 0 {
+		t.Errorf("the log is still in doubt: %+v", s.events)
+	}
+}
+
+func TestAManifestKeepsItsFlagsApartFromItsGapAndItsOffset(t *testing.T) {
+	for i := range 16 {
+		m := manifest{flags: manifestFlags(i & 3), hasGap: i&4 != 0, removable: int64(i & 8)}
+		got, err := parseManifest(m.marshal(testPartition), testPartition)
+		if err != nil || !got.equals(&m) {
+			t.Errorf("%+v has become %+v: %v", m, got, err)
+		}
+	}
+}
