@@ -103,7 +103,7 @@ func (d *LogDir) vetReplay(t *journal.Target, done func(objection, err error)) {
 		check(errSegmentRewritten, isRewritten))
 }
 
-// isOfOtherTopic needs the manifest's word too, if there is one: partition.metadata has no checksum.
+// isOfOtherTopic asks the manifest first, because partition.metadata has no checksum.
 func (d *LogDir) isOfOtherTopic(t *journal.Target, done func(bool, error)) {
 	d.readManifestOf(t, func(m manifest, _ error) {
 		if t.Owner == m.topicID || t.Owner == [16]byte{} {
@@ -183,7 +183,7 @@ func findBatch(t *journal.Target, window []byte, pos int64, done func(record.Bat
 // restoreSegment takes the journal's last batches of a missing segment.
 //
 // A release before 1.5.0 recovers logs before it fails on the journal. If a log's files end before
-// its start offset, it replaces them with an empty segment at that offset. That one gets the batches.
+// its start offset, it replaces them with an empty segment at that offset. That gets the batches.
 func (d *LogDir) restoreSegment(t *journal.Target, batches []byte, done func(error)) {
 	dir := path.Dir(t.Name)
 	d.findEmptyLog(dir, func(start int64, err error) {

@@ -17,8 +17,8 @@
 //
 // A file with entries is only appended to. Before the owner truncates, renames or removes it or its
 // directory, it calls Release, which waits for a checkpoint. So the journal has no entry that
-// cancels another one. The owner then calls Forget, and within seconds the journal writes zeros over
-// its old frames.
+// cancels another one. The owner then calls Forget, and within seconds the journal writes zeros
+// over its old frames.
 //
 // A checkpoint fsyncs a file only if it has entries, and those have replaced an fsync. So frequent
 // checkpoints cost about as much as no journal.

@@ -66,7 +66,8 @@ func TestReplayRestoresWhatAFaultHasSpared(t *testing.T) {
 			slices.Contains(r.corrupt, journal) != c.isCorrupt {
 			t.Errorf("%s: restored %v, corrupt %v", name, got, r.corrupt)
 		}
-		if isLost := strings.HasPrefix(name, "a removed"); slices.Contains(r.corrupt, "a-0/2.log") != isLost {
+		isLost := strings.HasPrefix(name, "a removed")
+		if slices.Contains(r.corrupt, "a-0/2.log") != isLost {
 			t.Errorf("%s: reported %v", name, r.corrupt)
 		}
 		want := len(slices.DeleteFunc(c.restored, func(is bool) bool { return !is }))

@@ -104,7 +104,7 @@ func (t *Target) compareEntry(w write, found []byte) {
 	}
 }
 
-// complete makes a file durable with all its entries, unless it has changed since they were written.
+// complete makes a file durable with all its entries, unless it is newer than those.
 // All before its first entry was durable, so a power loss cannot have left it shorter.
 func (r *Replay) complete(t *Target, done func(error)) {
 	proceed := func(objection, err error) {
