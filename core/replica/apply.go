@@ -77,8 +77,7 @@ func (m *Manager) goOnWithNews() {
 		p.isAwaitingNews = false
 		p.maybeAdvanceHighWatermark()
 	}
-	m.witness.maybeConfirm()
-	m.untier.maybeConfirm()
+	m.barriers.onImage()
 }
 
 func (m *Manager) applyDelta(d *metadata.Delta) {

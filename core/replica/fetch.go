@@ -175,6 +175,9 @@ func (op *delayedFetch) fail(i int, err error) {
 	if err == kerr.NotLeaderForPartition || err == kerr.FencedLeaderEpoch {
 		part.CurrentLeader = op.m.leaderOf(op.params.Entries[i].Partition)
 	}
+	if err == kerr.OffsetOutOfRange {
+		op.confirmOutOfRange(i)
+	}
 }
 
 // readPartition answers entry i, or returns why not.

@@ -127,7 +127,8 @@ type Manager struct {
 	alter      alterQueue
 	assign     assignQueue
 	witness    witnessQueue
-	untier     untierQueue
+	settings   settingsQueue
+	barriers   barriers
 	fetchers   []*fetcher // by leader
 	woken      []*delayedFetch
 	produces   []*delayedProduce // free
@@ -189,7 +190,8 @@ func NewManager(e *env.Env, cfg Config, logs *storage.Manager, peers *wire.Peers
 	m.alter.init(m, alterRetry, m.alter.flush)
 	m.assign.init(m, assignRetry, m.assign.flush)
 	m.witness.init(m, witnessPause, m.witness.flush)
-	m.untier.init(m, untierPause, m.untier.flush)
+	m.settings.init(m, settingsPause, m.settings.flush)
+	m.barriers.m = m
 	m.onWoken = m.flushWoken
 	logs.OnDirFailure(m.onFailure)
 	for _, d := range logs.Dirs() {
@@ -260,7 +262,7 @@ func (m *Manager) Shutdown() {
 	m.alter.stop()
 	m.assign.stop()
 	m.witness.stop()
-	m.untier.stop()
+	m.settings.stop()
 	m.flushWoken()
 	m.purgatory.stop()
 }

@@ -45,6 +45,8 @@ type Partition struct {
 	holds           int            // how often they had to
 	move            *move          // to another log directory; nil: none
 	deletions       []*deletion    // wait for the replicas' log starts
+	rangeWaits      []*rangeWait
+	due             dueDeletions
 
 	repairing repairing
 	traffic   Traffic
@@ -266,6 +268,7 @@ func (p *Partition) failWaiting(err error) {
 		w.settle(err)
 	}
 	p.failDeletions(err)
+	p.failRangeWaits()
 	p.tellReadable()
 	p.consumerFetches.wakeAll()
 	p.followerFetches.wakeAll()

@@ -63,9 +63,3 @@ func (p *Partition) freeSpace() {
 		p.m.assign.submit(p)
 	}
 }
-
-// DeleteOldSegments applies retention to the log of an online replica. It may call done before it
-// returns.
-func (p *Partition) DeleteOldSegments(done func()) {
-	p.log.DeleteOldSegments(func(error) { done() })
-}

@@ -4,9 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lockstep/lockstep/core/internal/barrier"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // The active controller confirms the rounds that the followers do not (confirm.go). The broker
@@ -27,10 +25,6 @@ type witnessing struct {
 // witnessQueue has one barrier under way at a time, for all partitions of the broker.
 type witnessQueue struct {
 	controllerQueue // of those whose last round may be unconfirmed
-
-	asked     []askedRound // of the barrier under way
-	offset    int64        // of that barrier
-	hasOffset bool
 }
 
 type askedRound struct {
@@ -86,32 +80,22 @@ func (q *witnessQueue) flush() {
 }
 
 func (q *witnessQueue) request() {
+	var asked []askedRound
 	for _, p := range q.waiting {
 		p.assert(!q.inFlight, "the broker requests two barriers at a time")
-		q.asked = append(q.asked, askedRound{p, p.leaderEpoch, p.lead.round})
+		asked = append(asked, askedRound{p, p.leaderEpoch, p.lead.round})
 	}
-	req := q.m.alter.request(nil)
-	barrier.Request(req)
 	q.inFlight = true
-	q.m.alter.send(req, func(resp *kmsg.AlterPartitionResponse, err error) {
+	q.m.barriers.request(func(err error) {
+		q.inFlight = false
+		q.retryLater()
 		if err == nil {
-			q.offset, q.hasOffset = barrier.Offset(resp)
-		}
-		if q.hasOffset {
-			q.maybeConfirm()
-		} else {
-			q.end()
+			confirm(asked)
 		}
 	})
 }
 
-// maybeConfirm runs after the controller's response, and after each new image.
-func (q *witnessQueue) maybeConfirm() {
-	if !q.hasOffset || q.m.image.Offset() < q.offset {
-		return
-	}
-	asked := q.asked
-	q.end()
+func confirm(asked []askedRound) {
 	for _, a := range asked {
 		if p := a.p; p.IsLeader() && p.leaderEpoch == a.leaderEpoch && p.leadsInImage() {
 			p.lead.witness.confirmed = a.round
@@ -124,11 +108,4 @@ func (q *witnessQueue) maybeConfirm() {
 func (p *Partition) leadsInImage() bool {
 	reg := p.m.image.Partition(p.id)
 	return reg != nil && reg.TopicID == p.topicID && reg.LeaderEpoch == p.leaderEpoch
-}
-
-func (q *witnessQueue) end() {
-	q.asked, q.hasOffset, q.inFlight = nil, false, false
-	if !q.stopped {
-		q.retryLater()
-	}
 }

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"math"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -32,7 +33,18 @@ func (l *Log) AdvanceLogStart(offset int64) {
 // A missing producer snapshot delays both.
 //
 // A tiered log then applies local retention, which moves only the local start.
-func (l *Log) DeleteOldSegments(done func(error)) { l.retention.run(done) }
+func (l *Log) DeleteOldSegments(done func(error)) { l.DeleteOldSegmentsBelow(math.MaxInt64, done) }
+
+// DeleteOldSegmentsBelow is DeleteOldSegments, but moves the log start at most to limit.
+func (l *Log) DeleteOldSegmentsBelow(limit int64, done func(error)) { l.retention.run(limit, done) }
+
+// ExpiredUpTo is the offset to which DeleteOldSegments would move the log start now.
+func (l *Log) ExpiredUpTo() int64 {
+	if gone := l.retention.deletable(math.MaxInt64); len(gone) > 0 {
+		return max(l.logStart, l.endOf(gone[len(gone)-1]))
+	}
+	return l.logStart
+}
 
 // retention deletes a log's oldest segments. localretention.go has the part for tiered logs, and
 // freeing.go the part for a full disk.
@@ -45,7 +57,7 @@ type retention struct {
 	onExpired   func(upTo int64) // see OnLocallyExpired; may be nil
 }
 
-func (r *retention) run(done func(error)) {
+func (r *retention) run(limit int64, done func(error)) {
 	l := r.log
 	if err := l.down(); err != nil {
 		done(err)
@@ -53,7 +65,7 @@ func (r *retention) run(done func(error)) {
 	}
 	l.countSegments()
 	if l.rebuilding && !l.isFull() {
-		r.deleteWhenRebuilt(done)
+		r.deleteWhenRebuilt(limit, done)
 		return
 	}
 	if l.config.Tiered {
@@ -61,7 +73,7 @@ func (r *retention) run(done func(error)) {
 	}
 	l.expireProducers()
 	l.rewriter.skipped.dropBelow(l.segments.first().base)
-	gone := r.deletable()
+	gone := r.deletable(limit)
 	stored := r.storedOf(slices.Concat(r.leaving, gone))
 	if l.isFull() && len(stored) > len(r.leaving) {
 		r.deleteAtOnce(r.dropOldest(stored[len(r.leaving):]), stored, done)
@@ -72,7 +84,7 @@ func (r *retention) run(done func(error)) {
 		return
 	}
 	if ends := r.missingSnapshots(gone); len(ends) > 0 && !l.isFull() {
-		r.deleteAfterSnapshots(ends, gone, done)
+		r.deleteAfterSnapshots(limit, ends, gone, done)
 		return
 	}
 	r.deleteOldest(gone, done)
@@ -84,7 +96,9 @@ func (r *retention) run(done func(error)) {
 //  1. A roll writes no snapshot: the broker is killed, or a truncation has cleared the states.
 //  2. Retention deletes the segment with a producer's last batch.
 //  3. The next crash makes the log forget the producer, so it appends a retry of that batch again.
-func (r *retention) deleteAfterSnapshots(ends []int64, gone []*segment, done func(error)) {
+func (r *retention) deleteAfterSnapshots(
+	limit int64, ends []int64, gone []*segment, done func(error),
+) {
 	j, last := newJob(r.log, nil, steadyLog), gone[len(gone)-1]
 	resume := func(error) {
 		if j.isStale() { // the next check decides
@@ -92,7 +106,7 @@ func (r *retention) deleteAfterSnapshots(ends []int64, gone []*segment, done fun
 			return
 		}
 		isLater := func(g *segment) bool { return g.base > last.base }
-		r.deleteOldest(slices.DeleteFunc(r.deletable(), isLater), done)
+		r.deleteOldest(slices.DeleteFunc(r.deletable(limit), isLater), done)
 	}
 	r.log.pipeline.await(func(error) {
 		r.ensureSnapshots(ends, resume)
@@ -154,13 +168,13 @@ func (r *retention) queueDeletion(start int64, gone []*segment, done func(error)
 //
 // Counter-example: a truncation voids the states. The last snapshot has an open transaction, and the segment behind it has the marker.
 // Without that segment the transaction would stay open, and read_committed consumers would wait for ever.
-func (r *retention) deleteWhenRebuilt(done func(error)) {
+func (r *retention) deleteWhenRebuilt(limit int64, done func(error)) {
 	r.log.pipeline.await(func(err error) {
 		if err != nil || r.log.closed { // meanwhile
 			done(err)
 			return
 		}
-		r.run(done)
+		r.run(limit, done)
 	})
 }
 
@@ -213,8 +227,8 @@ func (r *retention) deleteBelow(start int64, gone []*segment, done func(error)) 
 		func(next func(error)) { l.removeSnapshots(func(at int64) bool { return at < start }, next) })
 }
 
-// deletable is the oldest segments that need not stay, oldest first.
-func (r *retention) deletable() (gone []*segment) {
+// deletable is the oldest segments up to limit that need not stay, oldest first.
+func (r *retention) deletable(limit int64) (gone []*segment) {
 	l := r.log
 	after, now := int64(0), l.env.Loop.UnixMilli()
 	if l.config.RetentionBytes >= 0 {
@@ -225,7 +239,7 @@ func (r *retention) deletable() (gone []*segment) {
 		if g == l.active {
 			end = l.next
 		}
-		if end > l.highWatermark || !r.outdated(g, end, after, now) {
+		if end > l.highWatermark || end > max(limit, l.logStart) || !r.outdated(g, end, after, now) {
 			break
 		}
 		gone = append(gone, g)

@@ -93,7 +93,7 @@ func TestRetentionThatWaitsForASnapshotEndsOnceWhateverInterruptsIt(t *testing.T
 				l.removeSnapshots(func(int64) bool { return true }, done)
 			})
 			l.SetHighWatermark(1)
-			if len(l.retention.missingSnapshots(l.retention.deletable())) == 0 {
+			if len(l.retention.missingSnapshots(l.retention.deletable(l.next))) == 0 {
 				t.Fatal("retention needs no snapshot")
 			}
 			calls := 0

@@ -27,7 +27,7 @@ func (t *partition) applyRetention() {
 		}
 		start = max(start, s.end)
 	}
-	t.replica.AdvanceLogStart(start)
+	t.replica.ExpireRemote(start, t.runTasks)
 }
 
 // piece is a range of committed offsets whose size is known.

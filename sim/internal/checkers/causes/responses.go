@@ -1,6 +1,7 @@
 package causes
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/api"
@@ -69,7 +70,16 @@ func (p *process) onFetched(req *kmsg.FetchRequest, f *api.Fetched, arrived sche
 				(ask.LastFetchedEpoch < 0 || r.Partition.Cleaned.To == 0 &&
 					batchBefore(r, ask.Offset, ask.LastFetchedEpoch) != nil)
 		}
+		needsWitness := follower < 0 && req.ReplicaID == -1 && p.Ledger.IsCoordinated()
+		if needsWitness && result.ErrorCode == kerr.OffsetOutOfRange.Code {
+			p.expect(judge.H3, !wasReplaced(r, arrived),
+				"returned OFFSET_OUT_OF_RANGE for %s, though it had a successor",
+				logmodel.RecordName(ask.Partition, ask.Offset))
+		}
 		switch code := result.ErrorCode; {
+		case code == kerr.NotLeaderForPartition.Code && needsWitness &&
+			p.now().Sub(arrived) >= witnessTimeout:
+			// The offset was out of range, and no witness has confirmed the leader.
 		case code == kerr.UnknownLeaderEpoch.Code && follower >= 0 &&
 			p.logOf(r).assigned.isNewTo(follower, arrived, p.now()):
 			// The leader may have learned of the replica while another partition's read took time.
@@ -90,6 +100,17 @@ func (p *process) onFetched(req *kmsg.FetchRequest, f *api.Fetched, arrived sche
 				logmodel.RecordName(ask.Partition, ask.Offset))
 		}
 	}
+}
+
+// witnessTimeout is how long OFFSET_OUT_OF_RANGE may wait for a witness.
+const witnessTimeout = time.Second
+
+// wasReplaced reports whether a cleanly elected successor led before an instant.
+func wasReplaced(r *logmodel.Replica, before scheduler.Instant) bool {
+	isSuccessor := func(l logmodel.Leadership) bool {
+		return l.Epoch > r.Epoch && l.Node != r.Node.ID && l.T < before
+	}
+	return len(r.Partition.Unclean) == 0 && slices.ContainsFunc(r.Partition.Leaders, isSuccessor)
 }
 
 // knowsFollower reports whether a leader's metadata has a follower's replica and broker epoch.

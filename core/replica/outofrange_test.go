@@ -1,0 +1,54 @@
+package replica
+
+import (
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+func TestOnlyAConfirmedLeaderReturnsOffsetOutOfRange(t *testing.T) {
+	depose := func(c *cluster) {
+		c.change(2)
+		c.publish(2, 3)
+		c.until("B leads", c.nodes[2].partition().IsLeader)
+	}
+	for name, x := range map[string]struct {
+		before, meanwhile func(*cluster)
+		hasOldController  bool
+		want              *kerr.Error
+		within            time.Duration
+	}{
+		"it leads":           {want: kerr.OffsetOutOfRange, within: 20 * time.Millisecond},
+		"it has a successor": {before: depose, want: kerr.NotLeaderForPartition, within: 2 * rangeTimeout},
+		"it learns of its successor": {
+			before: depose, meanwhile: func(c *cluster) { c.publish(1) },
+			want: kerr.NotLeaderForPartition, within: 20 * time.Millisecond,
+		},
+		"a follower is down, and the controller is no witness": {
+			before: func(c *cluster) { c.nodes[3].kill(false) }, hasOldController: true,
+			want: kerr.OffsetOutOfRange, within: 2 * rangeTimeout,
+		},
+	} {
+		c := newCluster(t, 3, coordinated)
+		c.alter = func(
+			n *testNode, _ *kmsg.AlterPartitionRequest, done func(*kmsg.AlterPartitionResponse, error),
+		) {
+			if x.hasOldController {
+				n.loop.Post(func() { done(kmsg.NewPtrAlterPartitionResponse(), nil) })
+			}
+		}
+		c.run(time.Second)
+		if x.before != nil {
+			x.before(c)
+		}
+		r := c.nodes[1].fetch(FetchParams{ReplicaID: -1}, NewFetchEntry(tp, 20, 1<<20))
+		if x.meanwhile != nil {
+			x.meanwhile(c)
+		}
+		if c.run(x.within); !r.done || r.ErrorCode != x.want.Code {
+			t.Errorf("%s: done %v with error %d, want %s", name, r.done, r.ErrorCode, x.want.Message)
+		}
+	}
+}
