@@ -84,10 +84,10 @@ func isInUse(root string) bool {
 
 type trial struct {
 	root       string
-	dirs       []string // that the current start has
 	found      []Finding
 	recoveries []Recovery
-	pending    int // openings that have not ended
+	pending    int      // openings that have not ended
+	dirs       []string // that the current start has
 }
 
 // start opens the logs in some subdirectories.
