@@ -21,8 +21,8 @@ func TestAReturnedSegmentChangesNoAnswerOfASingleReplica(t *testing.T) {
 			if s.must("checkpoint", s.m.Checkpoint); isClean {
 				s.must("shutdown", s.m.Shutdown)
 			}
-			old := batch(bases[1]+1, s.log.EpochAt(bases[1]+1), 1, 10, 1)
-			name := s.log.pathOf(bases[1]+1, suffix)
+			old := batch(bases[0]+2, s.log.EpochAt(bases[0]+2), 1, 10, 1)
+			name := s.log.pathOf(bases[0]+2, suffix)
 			if err := s.disk.Put(name, old); err != nil {
 				t.Fatal(err)
 			}
