@@ -61,7 +61,8 @@ var (
 )
 
 // damage damages three files of a cluster in turn. Its logs have closed segments and aborted
-// transactions, and its traits add compaction, retention and further log directories.
+// transactions, and its traits add compaction, retention and further log directories. In up to a
+// third of the runs, all three damages are stale files.
 func (w *smallWorld) damage() {
 	o, c := w.o, &w.o.Cluster
 	c.Combined, c.Voters, c.SnapshotBytes = true, 3, 3000
@@ -80,6 +81,7 @@ func (w *smallWorld) damage() {
 	if state == NodeRunning {
 		o.verifyFetches()
 	}
+	isStale := false
 	for i := range 3 {
 		f := Fault{
 			Kind: DamagedFile, State: state, Size: w.Int64N(1 << 30),
@@ -91,7 +93,19 @@ func (w *smallWorld) damage() {
 		if i == 0 && state != NodeRunning && w.IntN(3) == 0 {
 			w.leaveValidBatches(&f)
 		}
+		if isStale = isStale || i == 0 && f.Damage == "" && f.Size%3 == 0; isStale {
+			f.makeStale()
+		}
 		w.stage(f)
+	}
+}
+
+// makeStale chooses a damage from the disks' history by the fault's size. A file returns in half of
+// the faults, and in all on a running node.
+func (f *Fault) makeStale() {
+	f.Damage = Returned
+	if n := f.Size / 3 % 6; n < 3 && f.State != NodeRunning {
+		f.Damage = StaleDamages[1+n]
 	}
 }
 
