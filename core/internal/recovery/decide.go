@@ -97,6 +97,9 @@ func Decide(f *Findings) Plan {
 		}
 	}
 	d.BatchesEnd, d.ReindexFrom = d.End.Offset, d.Reindex(f, f.Segments[:len(d.Kept)])
+	if d.Cut != nil { // a new segment may follow the cut, and begin below the recovery point
+		d.SyncFrom = min(d.SyncFrom, f.Segments[len(d.Kept)-1].Base)
+	}
 	d.compareWithLogStart()
 	d.account()
 	d.compareWithManifest()

@@ -208,6 +208,9 @@ func TestEachExampleGetsItsCasesAndItsPlan(t *testing.T) {
 			if p.Cases.String() != e.cases || got != e.want {
 				t.Errorf("cases %q with %+v, want %+v", p.Cases, got, e.want)
 			}
+			if p.Cut != nil && p.SyncFrom > f.Segments[p.Cut.Segment].Base {
+				t.Errorf("the fsyncs begin at %d, in or after the cut segment", p.SyncFrom)
+			}
 			if p.IsMixed != strings.Contains(e.cases, "mixed-") ||
 				strings.Contains(e.cases, "short-segment") && !p.Kept[0].RepairsWhole {
 				t.Errorf("IsMixed is %t, and the segments are %+v", p.IsMixed, p.Kept)
