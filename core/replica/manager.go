@@ -209,6 +209,9 @@ func NewManager(e *env.Env, cfg Config, logs *storage.Manager, peers *wire.Peers
 		t.Reset(cfg.InitialTaskDelay) // a broker that is restarted more often than it looks would never delete anything
 	}
 	m.cleaner = storage.NewCleaner(logs, cfg.Cleaner())
+	if cfg.Coordination {
+		m.cleaner.Confirm = m.confirmCleanupPolicies
+	}
 	return m
 }
 

@@ -31,8 +31,15 @@ type rangeWait struct {
 
 // confirmOutOfRange holds the response back like a read, if entry i needs a witness.
 func (op *delayedFetch) confirmOutOfRange(i int) {
-	p := op.m.byID.get(op.params.Entries[i].Partition)
-	if op.params.isFollower() || op.params.IsRepair() || p == nil || !p.IsLeader() {
+	e := &op.params.Entries[i]
+	p := op.m.byID.get(e.Partition)
+	if op.params.isFollower() || op.params.IsRepair() || p == nil || !p.IsCoordinated() {
+		return
+	}
+	if !p.IsLeader() {
+		if e.CurrentLeaderEpoch == noEpoch { // the consumer may take this follower for the leader
+			op.fail(i, kerr.NotLeaderForPartition)
+		}
 		return
 	}
 	round := p.BeginRound()

@@ -52,3 +52,17 @@ func TestOnlyAConfirmedLeaderReturnsOffsetOutOfRange(t *testing.T) {
 		}
 	}
 }
+
+func TestAFollowerResetsOnlyAConsumerThatKnowsItsLeaderEpoch(t *testing.T) {
+	c := newCluster(t, 3, coordinated)
+	c.run(time.Second)
+	codes := map[int32]*kerr.Error{noEpoch: kerr.NotLeaderForPartition, 0: kerr.OffsetOutOfRange}
+	for epoch, want := range codes {
+		e := NewFetchEntry(tp, 20, 1<<20)
+		e.CurrentLeaderEpoch = epoch
+		r := c.mustFetch(c.nodes[2], FetchParams{ReplicaID: -1, AnyReplica: true}, e)
+		if r.ErrorCode != want.Code {
+			t.Errorf("epoch %d: error %d, want %s", epoch, r.ErrorCode, want.Message)
+		}
+	}
+}

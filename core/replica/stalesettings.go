@@ -85,6 +85,15 @@ func (p *Partition) onBarrier(isConfirmed bool) {
 	}
 }
 
+// confirmCleanupPolicies keeps the cleaner from compacting a topic that is no longer compacted.
+func (m *Manager) confirmCleanupPolicies(done func(bool)) {
+	if !m.started {
+		done(false)
+		return
+	}
+	m.barriers.request(func(err error) { done(err == nil || err == errNoBarriers) })
+}
+
 // confirmsRetention reports whether retention waits for a barrier. On a full disk it does not,
 // because the controller may need that space to commit one.
 func (p *Partition) confirmsRetention() bool { return p.m.cfg.Coordination && !p.log.IsFull() }

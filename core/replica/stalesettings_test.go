@@ -13,18 +13,20 @@ import (
 // settingsScene has one broker. The test is the controller.
 type settingsScene struct {
 	*cluster
-	isTiered bool
-	isShort  bool                                        // the retention keeps nothing
-	barriers []func(*kmsg.AlterPartitionResponse, error) // that await a response
+	isTiered    bool
+	isShort     bool // the retention keeps nothing
+	isCompacted bool
+	barriers    []func(*kmsg.AlterPartitionResponse, error) // that await a response
 }
 
 func newSettingsScene(t *testing.T, isTiered bool) *settingsScene {
 	s := &settingsScene{isTiered: isTiered}
 	s.cluster = newCluster(t, 1, func(cfg *Config) {
-		cfg.Coordination = true
+		cfg.Coordination, cfg.Cleaner = true, storage.DefaultCleanerConfig
 		cfg.LogConfig = func(event.Partition) storage.LogConfig {
 			c := storage.DefaultLogConfig()
 			c.Tiered, c.RetentionMs = s.isTiered, -1
+			c.Compact, c.MinCleanableRatio = s.isCompacted, 0
 			if s.isShort {
 				c.RetentionBytes = 0
 			}
@@ -171,6 +173,24 @@ func TestRemoteRetentionWaitsForABarrier(t *testing.T) {
 		s.catchUp()
 		if s.expectStart(want); hasMoved == isStale {
 			t.Errorf("stale %v: moved %v", isStale, hasMoved)
+		}
+	}
+}
+
+func TestCompactionWaitsForABarrier(t *testing.T) {
+	for _, isStale := range []bool{false, true} {
+		s := newSettingsScene(t, false)
+		n := s.nodes[1]
+		s.mustProduce(n, -1, "x")
+		s.isCompacted = true
+		s.do(func(p *Partition) { p.onConfigChanged(); p.log.Roll() })
+		s.run(time.Minute)
+		s.respond()
+		s.isCompacted = !isStale
+		s.do((*Partition).onConfigChanged)
+		s.catchUp()
+		if isCleaned := n.count(event.CleaningBegan) > 0; isCleaned == isStale {
+			t.Errorf("stale %v: compacted %v", isStale, isCleaned)
 		}
 	}
 }

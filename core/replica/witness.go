@@ -40,7 +40,7 @@ func (p *Partition) SeekWitness(deadline scheduler.Instant) {
 	if q.stopped || p.IsConfirmed(p.lead.round) {
 		return
 	}
-	p.lead.witness.until = deadline
+	p.lead.witness.until = max(p.lead.witness.until, deadline)
 	q.queue(p)
 	switch {
 	case p.lacksWitness():

@@ -21,6 +21,10 @@ func DefaultCleanerConfig() CleanerConfig {
 
 // Cleaner compacts the logs of a Manager, one at a time, the dirtiest first.
 type Cleaner struct {
+	// Confirm runs before each compaction, if it is set. It calls done with true when the logs'
+	// configurations are not stale. Otherwise the cleaner waits for its backoff.
+	Confirm func(done func(bool))
+
 	manager *Manager
 	cfg     CleanerConfig
 	timer   scheduler.Timer
@@ -65,11 +69,11 @@ func (c *Cleaner) next() {
 		return
 	}
 	c.isRunning = true
-	c.learnAges(func() {
+	c.prepare(func(isConfirmed bool) {
 		c.isRunning = false
 		dirty := c.dirtiest()
 		l := dirty.log
-		if l == nil || c.stopped || !l.env.MayExpire() {
+		if l == nil || !isConfirmed || c.stopped || !l.env.MayExpire() {
 			c.timer.Reset(c.cfg.Backoff)
 			return
 		}
@@ -83,6 +87,20 @@ func (c *Cleaner) next() {
 			}
 			c.manager.Checkpoint(func(error) { c.next() })
 		})
+	})
+}
+
+// prepare learns what the choice of a log depends on. It confirms nothing while no log is due.
+func (c *Cleaner) prepare(done func(isConfirmed bool)) {
+	c.learnAges(func() {
+		switch {
+		case c.Confirm == nil:
+			done(true)
+		case c.stopped || c.dirtiest().log == nil:
+			done(false)
+		default:
+			c.Confirm(done)
+		}
 	})
 }
 
