@@ -19,6 +19,7 @@ func (b *Broker) tierConfig() tier.Config {
 	return tier.Config{
 		NodeID:             b.cfg.NodeID,
 		ClusterID:          b.meta.ClusterID,
+		Incarnation:        b.incarnation,
 		Layout:             layout,
 		TaskInterval:       b.dynamicMillis("remote.log.manager.task.interval.ms"),
 		RequestTimeout:     b.cfg.RemoteRequestTimeout(),

@@ -9,6 +9,7 @@ func (w *writer) remote() {
 		return
 	}
 	w.flag(remoteStoreFailing, r.StoreFailing, nil)
+	w.flag(remoteStoreShared, r.StoreShared, nil)
 	w.flag(remoteMetadataFailing, r.MetadataFailing, nil)
 	w.count(remoteReaderQueue, int64(r.PendingReads), nil)
 	w.count(remoteCacheUsed, r.CacheBytes, nil)

@@ -284,6 +284,15 @@ groups:
           action: >-
             Run lockstepd check with the node's configuration, which names the cause. Until the
             store works, remote records are unreadable and the local disk fills.
+      - alert: RemoteStoreShared
+        expr: lockstep_remote_store_shared > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} shares its remote segments with a copy of the cluster"
+          action: >-
+            Stop the copy, or give it a store of its own. Then delete the claims that the node's
+            log names. Until then, no remote segment is deleted.
       - alert: RemoteMetadataFailing
         expr: avg_over_time(lockstep_remote_metadata_failing[4m]) > 0.5
         for: 2m

@@ -444,6 +444,7 @@ tests:
       - {series: 'lockstep_remote_store_failing{job="lockstep",instance="a"}', values: '0x9 1x15 0x20'}
       - {series: 'lockstep_remote_store_failing{job="lockstep",instance="b"}', values: '0x9 1 0x30'}
       - {series: 'lockstep_remote_store_failing{job="lockstep",instance="c"}', values: '0x9 1 1 1 0 1 1 1 0 1 1 1 0 1 1 1 0 0x20'}
+      - {series: 'lockstep_remote_store_shared{job="lockstep",instance="a"}', values: '0x9 1x15 0x20'}
       - {series: 'lockstep_remote_metadata_failing{job="lockstep",instance="a"}', values: '0x9 1x15 0x20'}
     promql_expr_test:
       - eval_time: 11m
@@ -454,6 +455,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="RemoteStoreFailing",instance="a"}', value: 1}
           - {labels: '{alertname="RemoteStoreFailing",instance="c"}', value: 1}
+          - {labels: '{alertname="RemoteStoreShared",instance="a"}', value: 1}
           - {labels: '{alertname="RemoteMetadataFailing",instance="a"}', value: 1}
       - eval_time: 32m
         expr: count by (alertname) (ALERTS{alertstate="firing"})

@@ -170,5 +170,6 @@ func (w *tieredWorld) logKeys() []string {
 }
 
 func (w *tieredWorld) hasOnlyMarker() bool {
-	return w.bucket.Len() == 1 && len(w.bucket.Keys("lockstep-cluster-")) == 1
+	marked := len(w.bucket.Keys("lockstep-cluster-")) // the marker and the claims
+	return marked > 0 && w.bucket.Len() == marked
 }

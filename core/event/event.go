@@ -266,6 +266,10 @@ const (
 	BatchOversized
 	MemoryShort // the budget is too small for the segments or a leader's batch. Note: a sentence
 
+	// RemoteStoreShared: a copy of the cluster uses the object store, so the broker deletes nothing
+	// there. Note: the key of the copy's claim
+	RemoteStoreShared
+
 	numKinds
 )
 
@@ -319,6 +323,7 @@ var kindNames = [numKinds]string{
 	RemoteMetadataRecovered: "remote-metadata-recovered",
 	LocalSegmentCorrupt:     "local-segment-corrupt",
 	RemoteStoreUnmarked:     "remote-store-unmarked",
+	RemoteStoreShared:       "remote-store-shared",
 	RemoteStoreMismatch:     "remote-store-mismatch",
 
 	HandOverRequested: "hand-over-requested", LeaderHandedOver: "leader-handed-over",

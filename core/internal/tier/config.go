@@ -29,9 +29,10 @@ import (
 
 // Config is the broker's settings of tiered storage.
 type Config struct {
-	NodeID    int32
-	ClusterID string
-	Layout    remotelog.Layout
+	NodeID      int32
+	ClusterID   string
+	Incarnation [16]byte // with which this process registers
+	Layout      remotelog.Layout
 
 	TaskInterval       time.Duration // remote.log.manager.task.interval.ms
 	RequestTimeout     time.Duration // remote.log.storage.request.timeout.ms

@@ -199,11 +199,14 @@ func TestAbandonedCopyLeavesNoObjectEvenIfItsUploadLandsLate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := filled(t, 1)
+			r.m.prober.Stop() // a claim would hang too
 			late := r.bucket.Inject(simstore.Fault{
 				Kind: simstore.LandLate, Ops: simstore.OpPut, Delay: timeout,
 			})
 			r.produce(10)
 			r.Until("the upload has begun", func() bool { return late.Effects() > 0 })
+			late.Heal()
+			r.m.probe()
 			abandon(r)
 			r.Run(3 * r.m.grace())
 			r.expect(0, 10, 0)
@@ -298,7 +301,7 @@ func TestEmptyStoreGetsNoMarkerEvenAfterAllSegmentsAreDeleted(t *testing.T) {
 	r.bucket.RemoveObject(r.markerKey())
 	r.restart()
 	r.produce(10)
-	if r.settle(); r.bucket.Len() > 0 || !r.m.Measure().StoreFailing {
+	if r.settle(); len(r.keys()) > 0 || !r.m.Measure().StoreFailing {
 		t.Errorf("the store has %v", r.bucket.Keys(""))
 	}
 }
@@ -342,6 +345,7 @@ func TestBacklogIsCopiedAndDeletedWithoutWaitingForTheNextTick(t *testing.T) {
 	if got := r.log().LocalStartOffset(); got != end {
 		t.Fatalf("local start %d", got)
 	}
+	r.awaitClaims()
 	r.deleteRecords(end)
 	r.Elect(topicID, 1)
 	r.settle()
@@ -379,7 +383,7 @@ func TestCopyContinuesAsSoonAsTheMetadataTopicHasALeaderAgain(t *testing.T) {
 		Kind: simstore.Slow, Ops: simstore.OpPut, Delay: interval / 2,
 	})
 	r.produce(10)
-	r.Until("the upload has begun", func() bool { return slow.Effects() > 0 })
+	r.Until("the upload has begun", func() bool { return slow.Effects() > 0 && r.isUploading() })
 	r.Elect(metadataID, metadata.NoLeader)
 	r.Run(10 * interval)
 	r.expect(0, 10, 0, 10)

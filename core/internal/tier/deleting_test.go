@@ -12,7 +12,7 @@ import (
 
 func (r *rig) expectOnlyMarker() {
 	r.Helper()
-	if keys := r.bucket.Keys(""); !slices.Equal(keys, []string{r.markerKey()}) || r.segments > 0 {
+	if keys := r.keys(); !slices.Equal(keys, []string{r.markerKey()}) || r.segments > 0 {
 		r.Fatalf("the store has %v, and the table %d segments", keys, r.segments)
 	}
 }
@@ -88,7 +88,7 @@ func TestFailedDeletionShowsAsLagAndIsResumedAfterARestart(t *testing.T) {
 	}
 	denied.Heal()
 	r.restart()
-	r.settle()
+	r.awaitClaims()
 	r.expect(10, 20, 10)
 	r.expectEvents(event.RemoteSegmentDeleted, 1, resumed)
 }
@@ -130,7 +130,7 @@ func TestImageThatLacksATopicProvesItsDeletionOnlyIfItIsNewer(t *testing.T) {
 		r.Image.SetOffset(offset, 1)
 		r.Must(r.Image.Apply(&metadata.RemoveTopicRecord{TopicID: topicID}))
 		r.restart()
-		if r.settle(); (len(r.logKeys()) == 0) != isDeleted {
+		if r.awaitClaims(); (len(r.logKeys()) == 0) != isDeleted {
 			t.Errorf("at offset %d the store has %v", offset, r.logKeys())
 		}
 	}

@@ -32,7 +32,7 @@ const (
 // next starts to delete if a segment is due.
 func (e *expirer) next() {
 	t := e.t
-	if e.busy {
+	if e.busy || t.m.marker.isPresent && !t.m.claims.mayDelete() { // a removal may write the marker
 		return
 	}
 	start := t.replica.ReplicatedLogStart()

@@ -26,7 +26,7 @@ func (r *rig) expectAtRest() {
 		}
 		want = append(want, m.cfg.Layout.Keys(&s.Segment)...)
 	}
-	for _, key := range r.bucket.Keys("") {
+	for _, key := range r.keys() {
 		if !slices.Contains(want, key) {
 			r.Fatalf("no segment has the object %s", key)
 		}

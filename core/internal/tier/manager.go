@@ -43,6 +43,7 @@ type Manager struct {
 	cache        *cache
 	janitor      *janitor
 	marker       *marker
+	claims       *claims
 	meters       map[string]*TopicMeter
 	deletedMeter TopicMeter
 
@@ -53,6 +54,7 @@ type Manager struct {
 
 	nextTrial scheduler.Instant // see copier.mayRetry
 	ticker    scheduler.Timer
+	prober    scheduler.Timer
 	creating  bool // the metadata topic
 	stopped   bool
 }
@@ -67,12 +69,13 @@ func New(e *env.Env, cfg Config, needs Needs) *Manager {
 		fetchQuota: quota.NewReplication(cfg.FetchWindow),
 	}
 	m.store, m.cache, m.janitor = &store{m: m}, newCache(m), newJanitor(m)
-	m.marker = &marker{m: m}
+	m.marker, m.claims = &marker{m: m}, &claims{m: m}
 	m.declareTasks()
 	m.configure()
 	needs.Replicas.OnPartitionChange(m.track)
 	needs.Replicas.SetResumes(m.resumes)
 	m.ticker = e.Loop.AfterFunc(cfg.TaskInterval, m.tick)
+	m.prober = e.Loop.AfterFunc(m.claims.interval(), m.probe)
 	return m
 }
 
@@ -97,6 +100,7 @@ func (m *Manager) Apply(img *metadata.Image, d *metadata.Delta) {
 func (m *Manager) Stop() {
 	m.stopped = true
 	m.ticker.Stop()
+	m.prober.Stop()
 	m.store.cancelAll()
 }
 
@@ -125,10 +129,15 @@ func (m *Manager) tick() {
 	m.needs.SetSegments(segments)
 	m.janitor.sweep()
 	m.cache.dropIdle()
-	if len(m.partitions) > 0 || m.store.isFailing() || m.marker.isWrongStore() {
+	m.forgetMeters()
+}
+
+// probe runs once in an interval of the claims.
+func (m *Manager) probe() {
+	m.prober.Reset(m.claims.interval())
+	if len(m.partitions) > 0 || m.claims.isDue() || m.store.isFailing() || m.marker.isWrongStore() {
 		m.store.probe()
 	}
-	m.forgetMeters()
 }
 
 // track starts, updates or ends the tiered storage of a replica whose role or settings changed.

@@ -12,6 +12,8 @@ type Meter struct {
 	// StoreFailing says that the last request to the object store failed or timed out, or that the
 	// store is not the cluster's.
 	StoreFailing bool
+	// StoreShared says that the broker deletes nothing, because another cluster claims its segments.
+	StoreShared bool
 	// MetadataFailing says that the broker cannot read or write __remote_log_metadata.
 	MetadataFailing bool
 	PendingReads    int   // reads that wait for a reader or for memory
@@ -75,6 +77,7 @@ func (m *Manager) forgetMeters() {
 func (m *Manager) Measure() *Meter {
 	all := &Meter{
 		StoreFailing: m.store.isFailing() || m.marker.isWrongStore(),
+		StoreShared:  m.claims.isShared,
 		PendingReads: len(m.cache.queue),
 		CacheBytes:   m.cache.blockBytes + m.cache.indexBytes, CacheLimit: m.cache.limit,
 		Deleted: m.deletedMeter,

@@ -54,7 +54,9 @@ func (s *shard) remove(verdicts []verdict, isWanted func() bool, done func(error
 		v.removing = true
 	}
 	m.expirers.acquire(func() {
-		steps := []func(func(error)){m.marker.require, r.start, r.deleteObjects, r.finish}
+		steps := []func(func(error)){
+			m.marker.require, m.claims.require, r.start, r.deleteObjects, r.finish,
+		}
 		async.InOrder(steps, func(err error) {
 			for _, v := range verdicts {
 				v.removing = false
@@ -121,8 +123,13 @@ func (r *removal) deleteSegment(v verdict, done func(error)) {
 
 func (r *removal) finish(done func(error)) { r.write(r.finished, done) }
 
-// deleteObjects deletes all objects that a segment may have.
+// deleteObjects deletes all objects that a segment may have. Every deletion of a segment's object
+// passes here. done may run before deleteObjects returns.
 func (m *Manager) deleteObjects(s *remotelog.Segment, done func(error)) {
+	if !m.claims.mayDelete() {
+		done(errUnclaimed)
+		return
+	}
 	meter := m.meter(s.Partition.Topic)
 	meter.DeleteRequests++
 	var steps []func(func(error))

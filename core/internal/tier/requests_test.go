@@ -78,9 +78,10 @@ func TestWholeObjectIsReadWhateverItsSize(t *testing.T) {
 func TestOutageOfAnOperationThatIsNotRepeatedEnds(t *testing.T) {
 	for _, op := range []simstore.Ops{simstore.OpPut, simstore.OpDelete} {
 		r := filled(t, 1)
-		r.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Ops: op})
+		denied := r.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Ops: op})
 		r.m.store.delete("k", func(error) {})
-		_ = r.put(1) // one of the two fails
+		r.m.store.put("k", disk.Body{}, func(error) {}) // one of the two fails
+		denied.Heal()
 		r.Run(interval)
 		r.expectEvents(event.RemoteStoreRecovered, 0, "")
 		r.settle()

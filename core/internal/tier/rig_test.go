@@ -232,6 +232,13 @@ func (r *rig) logKeys() []string {
 	})
 }
 
+// keys returns all keys but those of claims.
+func (r *rig) keys() []string {
+	return slices.DeleteFunc(r.bucket.Keys(""), func(k string) bool {
+		return strings.Contains(k, ".claims/")
+	})
+}
+
 func (r *rig) markerKey() string { return r.cfg.Layout.MarkerKey("c") }
 
 // expect compares the log's two starts and the first offsets of the store's segments.

@@ -18,10 +18,12 @@ const (
 	opRead operation = iota
 	opWrite
 	opDelete
+	opClaim // apart from opWrite: a small object may succeed while segments fail
+	opListClaims
 	numOperations
 )
 
-var operationNames = [numOperations]string{"reading", "writing", "deleting"}
+var operationNames = [numOperations]string{"reading", "writing", "deleting", "writing", "listing"}
 
 // store adds timeouts and retries to the object store and reports whether it works.
 type store struct {
@@ -102,6 +104,7 @@ func (s *store) probe() {
 	s.probing = true
 	s.m.marker.verify(func(err error) {
 		s.probing = false
+		s.m.claims.onProbed(err)
 		if mayBeMissing(err) {
 			s.m.marker.onMissing()
 		}
@@ -109,6 +112,8 @@ func (s *store) probe() {
 		case err == nil || errors.Is(err, errUnmarked):
 			s.forgetFailures(opWrite)
 			s.forgetFailures(opDelete)
+			s.forgetFailures(opClaim)
+			s.forgetFailures(opListClaims)
 		case h.failures > 0 && !h.failing:
 			s.m.after(s.m.backoff(h.failures), s.probe)
 		}
@@ -152,9 +157,30 @@ func (s *store) delete(key string, done func(error)) {
 	}, done)
 }
 
-func (s *store) list(prefix, after string, done func([]disk.Object, error)) {
+func (s *store) putClaim(key string, content []byte, done func(error)) {
+	s.begin(opClaim, key, len(content), func(to disk.Store, done func(error)) disk.Cancel {
+		return to.Put(key, disk.Body{Bytes: content}, done)
+	}, done)
+}
+
+// listClaims appends the pages after the objects that it has.
+func (s *store) listClaims(prefix string, all []disk.Object, done func([]disk.Object, error)) {
+	after := ""
+	if len(all) > 0 {
+		after = all[len(all)-1].Key
+	}
+	s.list(opListClaims, prefix, after, func(page []disk.Object, err error) {
+		if all = append(all, page...); err != nil || len(page) < disk.ListPage {
+			done(all, err)
+			return
+		}
+		s.listClaims(prefix, all, done)
+	})
+}
+
+func (s *store) list(op operation, prefix, after string, done func([]disk.Object, error)) {
 	var objects []disk.Object
-	s.begin(opRead, prefix, 0, func(to disk.Store, done func(error)) disk.Cancel {
+	s.begin(op, prefix, 0, func(to disk.Store, done func(error)) disk.Cancel {
 		return to.List(prefix, after, func(page []disk.Object, err error) {
 			objects = page
 			done(err)

@@ -3,5 +3,7 @@ package tier
 import "github.com/lockstep/lockstep/internal/base/periodic"
 
 func (m *Manager) declareTasks() {
-	periodic.Declare(m.env.Loop, "tiered storage", &m.ticker, func() bool { return !m.stopped })
+	isRunning := func() bool { return !m.stopped }
+	periodic.Declare(m.env.Loop, "tiered storage", &m.ticker, isRunning)
+	periodic.Declare(m.env.Loop, "probe of the object store", &m.prober, isRunning)
 }

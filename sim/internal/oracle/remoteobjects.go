@@ -40,6 +40,11 @@ func IsMarker(key string, content []byte) bool {
 	return found && string(content) == "cluster.id="+id+"\n"
 }
 
+// IsClaim reports whether an object is the claim of a broker process.
+func IsClaim(key string) bool {
+	return strings.Contains(key, "lockstep-cluster-") && strings.Contains(key, ".claims/")
+}
+
 // IsOf reports whether the key lies in a partition's directory, in the layout of Kafka's
 // LocalTieredStorage or in that of Aiven's plugin.
 func (k ObjectKey) IsOf(topic string, topicID [16]byte, partition int32) bool {

@@ -302,6 +302,10 @@ var eventLines = [event.NumKinds]eventLine{
 		"the object store is not this cluster's: it lacks %s. This broker copies and deletes "+
 			"nothing there. Check the mount, the bucket and the key prefix, or move the objects of "+
 			"the former store into it. If they are lost, create the marker with any content", note)),
+	event.RemoteStoreShared: repeating(says(loggerRemote, levelError,
+		"not deleting remote segments: another cluster, started from the same disks, has written "+
+			"the claim %q to the object store. Stop the copy, or give it a store of its own. Then "+
+			"delete that claim and those next to it; live brokers write theirs again", note)),
 	event.LocalSegmentCorrupt: repeating(says(loggerRemote, levelError,
 		"cannot copy %s from offset %d to the object store: %s. Move the partition's leadership "+
 			"to another replica, which copies its own segment", partition, offset, note)),

@@ -86,6 +86,7 @@ var others = map[string]kinds{
 		event.InternalTopicFailed, event.LocalSegmentCorrupt, event.RemoteSegmentCorrupt,
 		event.RemoteRecordsMissing, event.RemoteStoreFailing, event.RemoteStoreRecovered,
 		event.RemoteMetadataFailing, event.RemoteMetadataRecovered, event.RemoteStoreMismatch,
+		event.RemoteStoreShared,
 		event.RemoteStoreUnmarked, event.ClockWrong, event.ClockDisputed, event.ClockRight,
 		event.JournalReplayed, event.ClientThrottled, event.LinkRecovered,
 		event.StateGrown, event.StateRejected, event.MemoryShort,

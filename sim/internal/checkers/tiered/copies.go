@@ -38,7 +38,7 @@ func (c *Checker) onCopyStarted(g *logmodel.RemoteSegment) {
 func (c *Checker) ObjectWritten(node int32, key string, content []byte, now scheduler.Instant) {
 	c.Now = now
 	c.followRemoteMetadata()
-	if oracle.IsMarker(key, content) {
+	if oracle.IsMarker(key, content) || oracle.IsClaim(key) {
 		return
 	}
 	k, _ := oracle.ParseObjectKey(key)
