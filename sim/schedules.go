@@ -118,6 +118,7 @@ const (
 	LoseMessage        = schedule.LoseMessage
 	DamagedFile        = schedule.DamagedFile
 	ClonedVoter        = schedule.ClonedVoter
+	ClonedCluster      = schedule.ClonedCluster
 	DropLargeFrames    = schedule.DropLargeFrames
 	LossyLink          = schedule.LossyLink
 	DelayedLink        = schedule.DelayedLink

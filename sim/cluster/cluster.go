@@ -66,6 +66,8 @@ type Cluster struct {
 	unborn  []int32            // machines that do not exist until the cluster grows
 	retired []int32            // machines that a permanent fault has taken
 
+	copiedMachines int32 // by StartCopy
+
 	objectStore config.ObjectStore // the brokers' settings of Bucket
 	auditFetch  FetchAudit
 	rulesOf     func(node int32) rules.Rules // nil: the built-in rules

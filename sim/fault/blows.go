@@ -120,6 +120,7 @@ var blows = [schedule.NumKinds]blow{
 	schedule.RemoveObjects:   {begin: spoilObjects(simstore.Removed)},
 	schedule.ArchiveObjects:  {begin: spoilObjects(simstore.Archived)},
 	schedule.StoreUnmounted:  {begin: (*Chaos).unmountStore},
+	schedule.ClonedCluster:   {begin: (*Chaos).cloneCluster},
 	schedule.StoreSlow:       {begin: (*Chaos).slowStore},
 	schedule.EnableTiering:   {begin: ofPartition((*Chaos).enableTiering)},
 	schedule.DisableCopy:     {begin: ofPartition((*Chaos).disableCopy)},

@@ -7,21 +7,32 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/lockstep/lockstep/sim/check"
+	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/internal/checkers/tiered"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
 
 // checkTier shows the checkers each change of the bucket, if the cluster has one.
-func (j *monitor) checkTier(*Check) {
+func (j *monitor) checkTier(c *Check) {
 	bucket := j.run.cluster.Bucket
 	if bucket == nil {
 		return
 	}
 	j.state.ExpectTiering()
 	j.state.WatchStore(bucket, j.run.schedule.Options.Tier.CopyQuota)
+	c.onObservation(func(o *check.Observation) {
+		if o.Event.Kind == event.RemoteStoreShared && !j.run.cluster.WasCopied() && !j.isForked() {
+			j.ledger.Compare(judge.I43).Fail("P13", "no copy of the cluster was started",
+				"broker %d stops deleting because of the claim %s", o.Node, o.Event.Note)
+		}
+	})
 	bucket.Observe(func(c simstore.Change) {
 		switch now := j.run.world.Now(); {
 		case j.isForked():
+		case cluster.IsOfCopy(c.Node):
+			if c.Deleted && c.Existed {
+				j.state.ObjectDeleted(tiered.CopyOfCluster, c.Key, now)
+			}
 		case !c.Deleted:
 			j.state.ObjectWritten(c.Node, c.Key, c.Content, now)
 		case c.Existed:
@@ -43,6 +54,9 @@ func (j *monitor) checkTransfers(c *Check) {
 		}
 	})
 	bucket.ObserveCalls(func(call simstore.Call) {
+		if cluster.IsOfCopy(call.Node) {
+			return
+		}
 		if byNode[call.Node] == nil {
 			byNode[call.Node] = tiered.NewTransfers(j.ledger)
 		}

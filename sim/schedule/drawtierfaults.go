@@ -249,6 +249,21 @@ func (x *tierStory) logMoves() []Fault {
 	return faults
 }
 
+// clonedCluster runs a copy until its brokers have registered and had time to delete. They must
+// wait for the sessions of the original's processes, so the cluster needs short ones.
+func (d *drawing) clonedCluster(r *rand.Rand) {
+	o := &d.Options
+	f := Fault{Kind: ClonedCluster, Label: ClonedCluster.String() + "/0", Target: RoleController}
+	f.For = o.Cluster.Session + 2*time.Second + 6*o.Tier.Interval
+	f.At = span{o.For / 2, o.For}.draw(r).Truncate(time.Millisecond)
+	o.For = max(o.For, f.At+f.For)
+	d.Faults = append(d.Faults, f)
+}
+
+func mayBeCloned(o *Options) bool {
+	return o.HasTier() && isBrief(o) && o.Cluster.Session <= 3*time.Second
+}
+
 // drawBusyStore gives some tiered seeds a store that works badly for several request timeouts: its
 // transfers are slow, or single calls get a 503. A slow transfer may hang at its end.
 func (s *Schedule) drawBusyStore() {

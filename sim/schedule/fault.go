@@ -104,6 +104,7 @@ const (
 	DropLargeFrames
 	LossyLink
 	DelayedLink
+	ClonedCluster
 	NumKinds
 )
 

@@ -112,6 +112,8 @@ var features = []feature{
 		needs: func(o *Options) bool { return o.Cluster.Admin.DeleteRecords > 0 }},
 	{name: "formats", in: ordinary, oneIn: 1, draw: ofOptions((*Options).drawFormats)},
 	{name: "tier", in: anyFamily, oneIn: 1, draw: (*drawing).tier},
+	{name: "cloned-cluster", in: ordinary, oneIn: 4, needs: mayBeCloned,
+		draw: (*drawing).clonedCluster},
 	{name: "transactional-id-expiry", in: ordinary, oneIn: 4, needs: (*Options).HasTransactions,
 		draw: (*drawing).transactionalIDExpiry},
 	{name: "producer-expiry", in: ordinary, oneIn: 10, draw: (*drawing).producerExpiry},

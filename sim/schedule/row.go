@@ -104,7 +104,9 @@ func (k Kind) HasPeer() bool { return rows[k].Peer }
 func (k Kind) IsOperators() bool { return rows[k].On >= Controllers && rows[k].On != Store }
 
 // NeedsTier says that the fault has no effect without tiered storage.
-func (k Kind) NeedsTier() bool { return k >= StoreDown && k <= AlterRetention || k.Has(FailsStore) }
+func (k Kind) NeedsTier() bool {
+	return k >= StoreDown && k <= AlterRetention || k == ClonedCluster || k.Has(FailsStore)
+}
 
 // IsVoters says that the fault changes the voters.
 func (k Kind) IsVoters() bool { return rows[k].On == Controllers }

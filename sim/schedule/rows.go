@@ -379,6 +379,11 @@ var rows = [NumKinds]Row{
 		Does: "the broker finds an empty store, which vanishes at the end; no effect before the " +
 			"cluster's first copy",
 	},
+	ClonedCluster: {
+		Name: "cloned-cluster", On: Cluster, traits: LeavesOthers,
+		Does: "a copy of all disks runs on the same object store, and deletes its tiered topics; " +
+			"it ends early if no broker of the original reaches the store",
+	},
 	EnableTiering: {
 		Name: "enable-tiering", On: Partitions,
 		Does: "the topic becomes tiered and stays so; a compacted topic gets cleanup.policy=delete",

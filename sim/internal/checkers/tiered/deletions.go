@@ -42,6 +42,9 @@ func (c *Checker) onDeleteStarted(g *logmodel.RemoteSegment, was oracle.RemoteSt
 	}
 }
 
+// CopyOfCluster stands for any node of a copy of the cluster.
+const CopyOfCluster = -1
+
 // ObjectDeleted says that a node's Delete has removed an object.
 func (c *Checker) ObjectDeleted(node int32, key string, now scheduler.Instant) {
 	c.Now = now
@@ -53,7 +56,11 @@ func (c *Checker) ObjectDeleted(node int32, key string, now scheduler.Instant) {
 	}
 	delete(g.Objects, k.Suffix)
 	if check := c.ledger.Compare(judge.I41); g.State < oracle.DeleteStarted {
-		fail(check, g.Source, c.Did(node, "deleted it"),
+		cause := c.Did(node, "deleted it")
+		if node == CopyOfCluster {
+			cause = "a copy of the cluster deleted it at " + judge.Seconds(now)
+		}
+		fail(check, g.Source, cause,
 			"the .%s object of %s was deleted in the state %s", k.Suffix, g, g.State)
 	}
 }
