@@ -294,16 +294,33 @@ func TestStoreGetsItsMarkerBackOnlyIfItHasASegment(t *testing.T) {
 	}
 }
 
-func TestEmptyStoreGetsNoMarkerEvenAfterAllSegmentsAreDeleted(t *testing.T) {
+func TestEmptyStoreGetsItsMarkerBackAfterAllSegmentsAreDeleted(t *testing.T) {
 	r := filled(t, 1)
 	r.deleteRecords(10)
 	r.Run(3 * r.m.grace())
-	r.bucket.RemoveObject(r.markerKey())
-	r.restart()
-	r.produce(10)
-	if r.settle(); len(r.keys()) > 0 || !r.m.Measure().StoreFailing {
-		t.Errorf("the store has %v", r.bucket.Keys(""))
+	for _, key := range r.bucket.Keys("") {
+		r.bucket.RemoveObject(key)
 	}
+	r.produce(10)
+	r.settle()
+	r.expect(10, 20, 10)
+	r.expectEvents(event.RemoteStoreUnmarked, 0, "")
+}
+
+func TestUnfinishedDeletionContinuesWithoutTheMarkerOnlyInTheRightStore(t *testing.T) {
+	r := filled(t, 1)
+	denied := r.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Ops: simstore.OpDelete})
+	r.deleteRecords(10)
+	r.settle()
+	mount := r.bucket.Unmount(1)
+	denied.Heal()
+	if r.Run(time.Minute); r.segments != 1 || !r.m.Measure().StoreFailing {
+		t.Fatal("the deletion has ended in an empty mount point")
+	}
+	r.bucket.RemoveObject(r.markerKey())
+	mount()
+	r.Run(time.Minute)
+	r.expectOnlyMarker()
 }
 
 func TestNewLeaderCopiesNothingIntoAStoreThatLacksItsEarlierSegments(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 // marker follows the object that says that a store is this cluster's. Without it a broker finishes
 // no copy and no deletion, and takes no missing object for a lost one.
 //
-// A broker writes the marker if the cluster has had none and has no remote segment, or if the store
-// has one of the segments: Apache Kafka and earlier releases write no marker.
+// A broker writes the marker if the cluster has no remote segment, or if the store has one of the
+// segments: Apache Kafka and earlier releases write no marker, and a lifecycle rule may expire it.
 type marker struct {
 	m         *Manager
 	isPresent bool // at the last read
@@ -105,13 +105,32 @@ func (k *marker) adopt(err error) {
 	}
 	k.writeIfFound(k.witnesses(), func() {
 		k.syncFrom(0, func() {
-			wasMarked := slices.ContainsFunc(k.m.shards, func(s *shard) bool { return s.table.isMarked })
-			if all := k.witnesses(); len(all) > 0 || wasMarked {
+			mayHaveObjects := func(s *shard) bool { return s.table.isMarked && len(s.table.segments) > 0 }
+			switch all := k.witnesses(); {
+			case len(all) > 0:
 				k.writeIfFound(all, func() { k.reject(all) })
-			} else {
+			case slices.ContainsFunc(k.m.shards, mayHaveObjects):
+				k.writeIfClaimed()
+			default:
 				k.write()
 			}
 		})
+	})
+}
+
+// writeIfClaimed decides for a cluster with only unfinished copies and deletions. The right store
+// need not have their objects, and a deletion in another would leave them for ever. But the right
+// store has claims, which are too young to expire.
+func (k *marker) writeIfClaimed() {
+	k.m.store.listClaims(k.m.claims.prefix(), nil, func(claims []disk.Object, err error) {
+		switch {
+		case err != nil:
+			k.end(err)
+		case len(claims) > 0:
+			k.write()
+		default:
+			k.reject(nil)
+		}
 	})
 }
 
