@@ -10,8 +10,8 @@ import (
 var errWrongStore = errors.New("the store lacks the partition's earlier segments")
 
 // checkStore verifies, before a broker's first copy of a partition, that its store is the one with
-// the partition's earlier segments: it must have the newest or the oldest of those that are only
-// remote. done may run before checkStore returns.
+// the partition's earlier segments: it must have one of those that are only remote. done may run
+// before checkStore returns.
 //
 // The marker alone does not tell: two brokers with different stores may both have written one for
 // the cluster's first copies.
@@ -28,14 +28,23 @@ func (c *copier) checkStore(done func(error)) {
 		done(nil)
 		return
 	}
-	anchors := []*segment{v.chain[newest].segment, v.chain[0].segment}
+	anchors := anchorsOf(v.chain[:newest+1])
 	t.m.store.findAny(anchors, func(found bool, err error) {
 		if c.knowsStore = found; !found && err == nil {
-			c.reportWrongStore(t.m.cfg.Layout.LogKey(&anchors[1].Segment), local)
+			c.reportWrongStore(t.m.cfg.Layout.LogKey(&anchors[0].Segment), local)
 			err = errWrongStore
 		}
 		done(err)
 	})
+}
+
+// anchorsOf returns up to maxWitnesses segments, evenly spread from the newest to the oldest.
+func anchorsOf(chain []span) (anchors []*segment) {
+	count, last := min(len(chain), maxWitnesses), len(chain)-1
+	for i := range count {
+		anchors = append(anchors, chain[last-i*last/max(count-1, 1)].segment)
+	}
+	return anchors
 }
 
 func (c *copier) reportWrongStore(key string, localStart int64) {

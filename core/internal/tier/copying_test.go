@@ -340,6 +340,17 @@ func TestNewLeaderCopiesNothingIntoAStoreThatLacksItsEarlierSegments(t *testing.
 	}
 }
 
+func TestNewLeaderCopiesThoughTheOldestAndNewestRemoteSegmentsAreMissing(t *testing.T) {
+	r := filled(t, 12)
+	for _, key := range slices.Delete(r.logKeys(), 5, 7) {
+		r.bucket.RemoveObject(key)
+	}
+	r.restart()
+	r.produce(10)
+	r.settle()
+	r.expect(0, 130, 50, 60, 120)
+}
+
 func TestStopCancelsRequestsAndBeginsNoOthers(t *testing.T) {
 	r := filled(t, 1)
 	hang := r.bucket.Inject(simstore.Fault{Kind: simstore.Hang, Ops: simstore.OpPut})
