@@ -295,16 +295,19 @@ func TestStoreGetsItsMarkerBackOnlyIfItHasASegment(t *testing.T) {
 }
 
 func TestEmptyStoreGetsItsMarkerBackAfterAllSegmentsAreDeleted(t *testing.T) {
-	r := filled(t, 1)
-	r.deleteRecords(10)
-	r.Run(3 * r.m.grace())
-	for _, key := range r.bucket.Keys("") {
-		r.bucket.RemoveObject(key)
+	for _, pause := range []time.Duration{0, time.Minute} { // before and after the second deletion
+		r := filled(t, 1, func(r *rig) { r.cfg.RequestTimeout = 10 * interval })
+		r.deleteRecords(10)
+		r.Until("it is deleted", func() bool { return len(r.logKeys()) == 0 })
+		r.Run(interval + pause)
+		for _, key := range r.bucket.Keys("") {
+			r.bucket.RemoveObject(key)
+		}
+		r.produce(10)
+		r.settle()
+		r.expect(10, 20, 10)
+		r.expectEvents(event.RemoteStoreUnmarked, 0, "")
 	}
-	r.produce(10)
-	r.settle()
-	r.expect(10, 20, 10)
-	r.expectEvents(event.RemoteStoreUnmarked, 0, "")
 }
 
 func TestUnfinishedDeletionContinuesWithoutTheMarkerOnlyInTheRightStore(t *testing.T) {

@@ -105,11 +105,10 @@ func (k *marker) adopt(err error) {
 	}
 	k.writeIfFound(k.witnesses(), func() {
 		k.syncFrom(0, func() {
-			mayHaveObjects := func(s *shard) bool { return s.table.isMarked && len(s.table.segments) > 0 }
 			switch all := k.witnesses(); {
 			case len(all) > 0:
 				k.writeIfFound(all, func() { k.reject(all) })
-			case slices.ContainsFunc(k.m.shards, mayHaveObjects):
+			case slices.ContainsFunc(k.m.shards, isDeletingFromMarked):
 				k.writeIfClaimed()
 			default:
 				k.write()
@@ -118,9 +117,19 @@ func (k *marker) adopt(err error) {
 	})
 }
 
-// writeIfClaimed decides for a cluster with only unfinished copies and deletions. The right store
-// need not have their objects, and a deletion in another would leave them for ever. But the right
-// store has claims, which are too young to expire.
+// isDeletingFromMarked reports whether a deletion may have left objects in a marked store.
+func isDeletingFromMarked(s *shard) bool {
+	for _, seg := range s.table.segments { // order: any
+		if seg.State == remotelog.DeleteStarted && !seg.swept {
+			return s.table.isMarked
+		}
+	}
+	return false
+}
+
+// writeIfClaimed decides for a cluster that is deleting its last segments. The right store need not
+// have their objects, and a deletion in another would leave them for ever. But the right store has
+// claims, which are too young to expire.
 func (k *marker) writeIfClaimed() {
 	k.m.store.listClaims(k.m.claims.prefix(), nil, func(claims []disk.Object, err error) {
 		switch {
