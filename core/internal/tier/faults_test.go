@@ -95,6 +95,18 @@ func TestCopySurvivesABadResponseToAnyRequestForItsMetadata(t *testing.T) {
 	}
 }
 
+func TestOversizedRecordInTheMetadataTopicIsReported(t *testing.T) {
+	r := filled(t, 1)
+	o := record.BatchOptions{ProducerID: record.NoProducerID, Codec: record.Zstd}
+	b := record.NewBuilder(nil, o)
+	update := r.m.update(&r.partition().remote().segments[0].Segment, remotelog.DeleteStarted)
+	update.Segment.Custom = make([]byte, 2*maxRecord)
+	b.Append(0, nil, update.Marshal())
+	if d, err := decodeEntries(b.Build(), 0); err != nil || d.skipped == nil {
+		t.Errorf("%d records, skipped: %v, %v", len(d.all), d.skipped, err)
+	}
+}
+
 func TestForeignRecordInTheMetadataTopicIsReportedAndStopsNoCopy(t *testing.T) {
 	r := filled(t, 1)
 	foreign := r.batch(record.BatchOptions{ProducerID: record.NoProducerID}, batchSize)
