@@ -156,7 +156,7 @@ var (
 	remoteStoreFailing = gauge("lockstep_remote_store_failing",
 		"1 if the object store rejects this broker's requests, or has failed several in a row.")
 	remoteStoreShared = gauge("lockstep_remote_store_shared",
-		"1 if this broker deletes no remote segments, because a copy of the cluster uses the store.")
+		"1 if this broker deletes no remote segments, because a cluster's copy uses the store.")
 	remoteMetadataFailing = gauge("lockstep_remote_metadata_failing",
 		"1 if this broker cannot read or write __remote_log_metadata.")
 	remoteCacheUsed = gauge("lockstep_remote_cache_used_bytes",

@@ -52,11 +52,12 @@ func (c *Chaos) rehearse(s *Strike) {
 }
 
 func (r *rehearsal) isOwn(node int32) bool {
-	return slices.ContainsFunc(r.twin.Machines, func(n *cluster.Node) bool { return n.Loop.ID() == node })
+	hasID := func(n *cluster.Node) bool { return n.Loop.ID() == node }
+	return slices.ContainsFunc(r.twin.Machines, hasID)
 }
 
-// isOriginalPresent reports whether one broker has served and reached the store all the time. A call
-// that hangs outlasts its fault by a timeout.
+// isOriginalPresent reports whether one broker has served and reached the store all the time.
+// A call that hangs outlasts its fault by a timeout.
 func (r *rehearsal) isOriginalPresent() bool {
 	c := r.c
 	r.present = slices.DeleteFunc(r.present, func(n *cluster.Node) bool {

@@ -121,7 +121,9 @@ func (c *claims) renew() {
 	}
 	c.renewing = true
 	c.renewals++
-	claim := remotelog.Claim{Offset: img.Offset(), Renewal: c.renewals, WaitMs: c.wait().Milliseconds()}
+	claim := remotelog.Claim{
+		Offset: img.Offset(), Renewal: c.renewals, WaitMs: c.wait().Milliseconds(),
+	}
 	c.m.store.putClaim(c.own().Key(c.prefix()), claim.Marshal(), func(error) { c.renewing = false })
 }
 
@@ -235,7 +237,9 @@ func contradicts(img *metadata.Image, who remotelog.Claimant, claim remotelog.Cl
 		b != nil && claim.Offset > b.Epoch && img.Offset()-claim.Offset < raft.RecoveryOffsets
 }
 
-func (c *claims) onSign(key string, who remotelog.Claimant, f *foreignClaim, claim remotelog.Claim) {
+func (c *claims) onSign(
+	key string, who remotelog.Claimant, f *foreignClaim, claim remotelog.Claim,
+) {
 	asked := time.Duration(min(claim.WaitMs, maxClaimWait.Milliseconds())) * time.Millisecond
 	c.waitFor(max(c.wait(), asked))
 	// Another broker's claim from a later offset may only show that this image lags.

@@ -57,7 +57,8 @@ func (t *partition) hasSuccessor() bool {
 func (t *partition) listGap(r role, start, end int64) {
 	var objects []disk.Object
 	list := func(next func(error)) {
-		t.m.store.list(opRead, t.m.cfg.Layout.Prefix(t.id), "", func(page []disk.Object, err error) {
+		prefix := t.m.cfg.Layout.Prefix(t.id)
+		t.m.store.list(opRead, prefix, "", func(page []disk.Object, err error) {
 			objects = page
 			next(err)
 		})

@@ -12,7 +12,7 @@ type Meter struct {
 	// StoreFailing says that the last request to the object store failed or timed out, or that the
 	// store is not the cluster's.
 	StoreFailing bool
-	// StoreShared says that the broker deletes nothing, because another cluster claims its segments.
+	// StoreShared says that the broker deletes nothing, because another cluster has claims.
 	StoreShared bool
 	// MetadataFailing says that the broker cannot read or write __remote_log_metadata.
 	MetadataFailing bool

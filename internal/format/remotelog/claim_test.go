@@ -24,7 +24,8 @@ func TestClaimKeyNamesItsProcess(t *testing.T) {
 	if got, ok := ParseClaimKey(prefix, want.Key(prefix)); !ok || got != want {
 		t.Errorf("%+v, %t", got, ok)
 	}
-	for _, key := range []string{prefix, prefix + "12-03", want.Key(prefix) + ".tmp", want.Key("")} {
+	others := []string{prefix, prefix + "12-03", want.Key(prefix) + ".tmp", want.Key("")}
+	for _, key := range others {
 		if _, ok := ParseClaimKey(prefix, key); ok {
 			t.Errorf("%q is a claim", key)
 		}
