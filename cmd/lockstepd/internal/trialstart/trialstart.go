@@ -86,7 +86,8 @@ type trial struct {
 	root       string
 	found      []Finding
 	recoveries []Recovery
-	pending    int // openings that have not ended
+	pending    int      // openings that have not ended
+	dirs       []string // that the current start has
 }
 
 // start opens the logs in some subdirectories.
@@ -99,6 +100,7 @@ func (t *trial) start(dirs []string) (err error) {
 			err = fmt.Errorf("cannot open the logs %s: %v", strings.Join(dirs, ", "), p)
 		}
 	}()
+	t.dirs = dirs
 	world := virtual.New(0)
 	world.StartWallClocksAt(time.Now().UnixMilli())
 	d := simdisk.New(world.Node(0), 0, simdisk.Options{})
@@ -186,6 +188,10 @@ func (t *trial) Emit(e *event.Event) {
 	case event.FileCorrupt:
 		effect = "A start rebuilds the file, or repairs its records from another replica"
 		if strings.Contains(problem, storage.JournalDir) {
+			if log := e.Partition.String(); strings.Contains(problem, "its records of ") &&
+				!slices.Contains(t.dirs, log) {
+				return // this start lacks the log on purpose
+			}
 			effect = "A start replays the rest, and fetches missing records from another replica"
 		}
 	case event.RecordsCorrupt:
