@@ -26,7 +26,7 @@ func (r *rig) expectAtRest() {
 		}
 		want = append(want, m.cfg.Layout.Keys(&s.Segment)...)
 	}
-	for _, key := range r.bucket.Keys("") {
+	for _, key := range r.keys() {
 		if !slices.Contains(want, key) {
 			r.Fatalf("no segment has the object %s", key)
 		}
@@ -92,6 +92,18 @@ func TestCopySurvivesABadResponseToAnyRequestForItsMetadata(t *testing.T) {
 			r.expect(0, 20, 0, 10)
 			r.expectAtRest()
 		}
+	}
+}
+
+func TestOversizedRecordInTheMetadataTopicIsReported(t *testing.T) {
+	r := filled(t, 1)
+	o := record.BatchOptions{ProducerID: record.NoProducerID, Codec: record.Zstd}
+	b := record.NewBuilder(nil, o)
+	update := r.m.update(&r.partition().remote().segments[0].Segment, remotelog.DeleteStarted)
+	update.Segment.Custom = make([]byte, 2*maxRecord)
+	b.Append(0, nil, update.Marshal())
+	if d, err := decodeEntries(b.Build(), 0); err != nil || d.skipped == nil {
+		t.Errorf("%d records, skipped: %v, %v", len(d.all), d.skipped, err)
 	}
 }
 
