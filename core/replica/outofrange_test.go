@@ -56,7 +56,9 @@ func TestOnlyAConfirmedLeaderReturnsOffsetOutOfRange(t *testing.T) {
 func TestAFollowerResetsOnlyAConsumerThatKnowsItsLeaderEpoch(t *testing.T) {
 	c := newCluster(t, 3, coordinated)
 	c.run(time.Second)
-	codes := map[int32]*kerr.Error{noEpoch: kerr.NotLeaderForPartition, 0: kerr.OffsetOutOfRange}
+	codes := map[int32]*kerr.Error{
+		noEpoch: kerr.NotLeaderForPartition, c.partitionImage().LeaderEpoch: kerr.OffsetOutOfRange,
+	}
 	for epoch, want := range codes {
 		e := NewFetchEntry(tp, 20, 1<<20)
 		e.CurrentLeaderEpoch = epoch
