@@ -330,3 +330,19 @@ func TestEveryCrashStateOfATieredSwapKeepsTheRemotePart(t *testing.T) {
 	s.must("retention", s.log.DeleteOldSegments) // by the copied offset of the old log
 	s.expect(0, 11, 12)
 }
+
+func TestASegmentThatIsTruncatedAndFilledAgainIsYoung(t *testing.T) {
+	s := newTieredScene(t)
+	s.configure(func(c *LogConfig) { c.LocalRetentionBytes, c.LocalRetentionMs = -1, 60_000 })
+	add := func() { s.add(batch(0, 0, 1, 300, s.loop.UnixMilli())) }
+	add()
+	add()
+	s.offload(0)
+	s.wait(50 * time.Second)
+	s.log.TruncateTo(s.log.NextOffset()-1, func(error) {})
+	s.settle(s.log)
+	add()
+	if age := s.log.retention.localAgeMs(s.log.active); age > 10_000 {
+		t.Errorf("the segment is %d ms old", age)
+	}
+}

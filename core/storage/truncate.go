@@ -122,6 +122,7 @@ func (l *Log) dropSegments(offset int64) []*segment {
 // prepareCut decides who takes the next batches. The active segment goes on if it is known what
 // remains of it. Else a new one begins, so that appends need not wait for the disk to tell.
 func (l *Log) prepareCut(c *cut) {
+	c.seg.seen = sighting{} // new records may fill it to the same size
 	if c.seg == l.active && c.pos >= 0 && l.cutInMemory(c.seg, c.offset, c.pos) {
 		return
 	}
