@@ -21,6 +21,7 @@ func (b *Broker) tierConfig() tier.Config {
 		ClusterID:          b.meta.ClusterID,
 		Incarnation:        b.incarnation,
 		Layout:             layout,
+		IsDirectory:        b.cfg.ObjectStore().S3 == nil,
 		TaskInterval:       b.dynamicMillis("remote.log.manager.task.interval.ms"),
 		RequestTimeout:     b.cfg.RemoteRequestTimeout(),
 		CopyWindow:         b.quotaWindow("remote.log.manager.copy.quota.window."),

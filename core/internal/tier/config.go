@@ -33,6 +33,7 @@ type Config struct {
 	ClusterID   string
 	Incarnation [16]byte // with which this process registers
 	Layout      remotelog.Layout
+	IsDirectory bool // the store is a directory, perhaps a mount point
 
 	TaskInterval       time.Duration // remote.log.manager.task.interval.ms
 	RequestTimeout     time.Duration // remote.log.storage.request.timeout.ms

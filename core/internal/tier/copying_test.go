@@ -460,3 +460,21 @@ func TestInterruptedReadBackContinuesWhereItWas(t *testing.T) {
 		}
 	}
 }
+
+func TestRunningBrokerDoesNotMarkAnEmptyMountPoint(t *testing.T) {
+	r := filled(t, 1, func(r *rig) { r.cfg.IsDirectory = true })
+	r.deleteRecords(10)
+	r.Until("it is deleted", func() bool { return len(r.logKeys()) == 0 })
+	r.Run(time.Minute)
+	for _, key := range r.bucket.Keys("") {
+		r.bucket.RemoveObject(key)
+	}
+	r.produce(10)
+	r.settle()
+	if _, isMarked := r.bucket.Object(r.markerKey()); isMarked {
+		t.Error("the broker has marked the empty directory")
+	}
+	if local := r.partition().log().LocalStartOffset(); local != 10 {
+		t.Errorf("the local log starts at %d", local)
+	}
+}

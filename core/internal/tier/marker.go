@@ -91,7 +91,7 @@ func (k *marker) require(done func(error)) {
 // nothing, because each broker would mark its own store, however wrong.
 func (k *marker) onMissing() {
 	hasCopies := func(t *partition) bool { return len(t.cachedView.spans) > 0 }
-	if !k.adopting && slices.ContainsFunc(k.m.partitions, hasCopies) {
+	if !k.adopting && (k.mayHaveLostMount() || slices.ContainsFunc(k.m.partitions, hasCopies)) {
 		k.require(func(error) {})
 	}
 }
@@ -108,7 +108,7 @@ func (k *marker) adopt(err error) {
 			switch all := k.witnesses(); {
 			case len(all) > 0:
 				k.writeIfFound(all, func() { k.reject(all) })
-			case slices.ContainsFunc(k.m.shards, isDeletingFromMarked):
+			case k.mayHaveLostMount(), slices.ContainsFunc(k.m.shards, isDeletingFromMarked):
 				k.writeIfClaimed()
 			default:
 				k.write()
@@ -116,6 +116,10 @@ func (k *marker) adopt(err error) {
 		})
 	})
 }
+
+// mayHaveLostMount reports whether this process has used a directory as the right store. A bucket
+// cannot turn into another one while the broker runs.
+func (k *marker) mayHaveLostMount() bool { return k.m.cfg.IsDirectory && k.m.claims.wasListed }
 
 // isDeletingFromMarked reports whether a deletion may have left objects in a marked store.
 func isDeletingFromMarked(s *shard) bool {
@@ -127,9 +131,9 @@ func isDeletingFromMarked(s *shard) bool {
 	return false
 }
 
-// writeIfClaimed decides for a cluster that is deleting its last segments. The right store need not
-// have their objects, and a deletion in another would leave them for ever. But the right store has
-// claims, which are too young to expire.
+// writeIfClaimed decides for a broker that has used the right store, or whose cluster is deleting
+// its last segments. That store need not have a segment. But it has claims, which are too young to
+// expire.
 func (k *marker) writeIfClaimed() {
 	k.m.store.listClaims(k.m.claims.prefix(), nil, func(claims []disk.Object, err error) {
 		switch {

@@ -305,7 +305,8 @@ var eventLines = [event.NumKinds]eventLine{
 	event.RemoteStoreShared: repeating(says(loggerRemote, levelError,
 		"not deleting remote segments: another cluster, started from the same disks, has written "+
 			"the claim %q to the object store. Stop the copy, or give it a store of its own. Then "+
-			"delete that claim and those next to it; live brokers write theirs again", note)),
+			"delete that claim and those next to it; live brokers write theirs again. A broker that "+
+			"was replaced or unregistered, and still runs, has the same effect", note)),
 	event.LocalSegmentCorrupt: repeating(says(loggerRemote, levelError,
 		"cannot copy %s from offset %d to the object store: %s. Move the partition's leadership "+
 			"to another replica, which copies its own segment", partition, offset, note)),
