@@ -100,7 +100,7 @@ func (d *LogDir) vetReplay(t *journal.Target, done func(objection, err error)) {
 	steps(func(err error) { done(objection, err) },
 		check(errSegmentOfOther, d.isOfOtherTopic),
 		check(errSegmentSealed, d.isSealed),
-		check(errSegmentRewritten, isRewritten))
+		check(errSegmentRewritten, d.isRewritten))
 }
 
 // isOfOtherTopic asks the manifest first, because partition.metadata has no checksum.
@@ -142,41 +142,79 @@ func (d *LogDir) readManifestOf(t *journal.Target, done func(manifest, error)) {
 	})
 }
 
-// isRewritten reports whether the byte that differs is in a valid batch, and so is no corruption.
-func isRewritten(t *journal.Target, done func(bool, error)) {
+// isRewritten reports whether a segment differs from the journal in a way that corruption does not
+// explain: in a valid batch that is no corrupt copy of the journal's, or in two valid batches.
+func (d *LogDir) isRewritten(t *journal.Target, done func(bool, error)) {
 	if t.Differs < 0 {
 		done(false, nil)
 		return
 	}
-	findBatch(t, make([]byte, min(t.Size, chainBytes)), 0, func(b record.Batch, err error) {
-		done(b != nil && b.CheckCRC(), err)
+	window := make([]byte, min(t.Size, chainBytes))
+	findBatch(t, t.Differs, window, chainLink{}, func(b record.Batch, at chainLink, err error) {
+		if b == nil || !b.CheckCRC() {
+			done(false, err)
+			return
+		}
+		ReadFile(d.Disk(), path.Dir(t.Name)+"/"+epochFile, func(content []byte, _ error) {
+			epochs, _ := parseEpochs(content) // no evidence if it is missing or corrupt
+			isCopy := IsCorruptCopy(b, t.At(at.pos), at.offset, epochs)
+			if !isCopy || t.LastDiffers < at.pos+int64(len(b)) {
+				done(!isCopy, nil)
+				return
+			}
+			findBatch(t, t.LastDiffers, window, at, func(b record.Batch, _ chainLink, err error) {
+				done(b != nil && b.CheckCRC(), err)
+			})
+		})
 	})
 }
 
-// findBatch follows the batches' lengths from pos, and reads the batch at t.Differs; nil if none.
-func findBatch(t *journal.Target, window []byte, pos int64, done func(record.Batch, error)) {
-	t.File.ReadAt(window, pos, func(n int, err error) {
-		at := pos
-		for err == nil && at-pos < int64(n) {
-			h, bad := record.ParseHeader(window[at-pos : n])
-			if bad != nil || at+int64(h.Size) > t.Size {
+// IsCorruptCopy reports whether a segment's batch with a valid CRC is the first batch of journaled
+// with a corrupt offset or leader epoch, which the CRC does not cover. The batches before it end
+// at offset from, and epochs is the log's checkpoint.
+//
+// A producer's retry after a truncation is an equal batch too, but it begins a leader epoch.
+func IsCorruptCopy(b record.Batch, journaled []byte, from int64, epochs []EpochEntry) bool {
+	want, _, err := record.Parse(journaled)
+	if err != nil || len(want) != len(b) || want.CRC() != b.CRC() || want.BaseOffset() < from {
+		return false
+	}
+	if b.BaseOffset() != want.BaseOffset() {
+		return b.LeaderEpoch() == want.LeaderEpoch()
+	}
+	return !slices.Contains(epochs, EpochEntry{b.LeaderEpoch(), b.BaseOffset()})
+}
+
+// chainLink is the position of a batch, and the offset at which the batch before it ends.
+type chainLink struct{ pos, offset int64 }
+
+// findBatch follows the batches' lengths, and reads the batch that has position pos; nil if none.
+func findBatch(
+	t *journal.Target, pos int64, window []byte, from chainLink,
+	done func(record.Batch, chainLink, error),
+) {
+	t.File.ReadAt(window, from.pos, func(n int, err error) {
+		at := from
+		for err == nil && at.pos-from.pos < int64(n) {
+			h, bad := record.ParseHeader(window[at.pos-from.pos : n])
+			if bad != nil || at.pos+int64(h.Size) > t.Size {
 				break
 			}
-			if at+int64(h.Size) > t.Differs {
+			if at.pos+int64(h.Size) > pos {
 				b := make([]byte, h.Size)
-				t.File.ReadAt(b, at, func(n int, err error) {
+				t.File.ReadAt(b, at.pos, func(n int, err error) {
 					batch, _, _ := record.Parse(b[:n])
-					done(batch, err)
+					done(batch, at, err)
 				})
 				return
 			}
-			at += int64(h.Size)
+			at = chainLink{at.pos + int64(h.Size), h.NextOffset()}
 		}
-		if at == pos {
-			done(nil, err)
+		if at == from {
+			done(nil, at, err)
 			return
 		}
-		findBatch(t, window, at, done)
+		findBatch(t, pos, window, at, done)
 	})
 }
 

@@ -77,9 +77,13 @@ func TestReplayChangesNoSegmentThatIsNewerThanTheJournal(t *testing.T) {
 		"compacted to other sizes":  put(batches(4, 8, 0, 33)),
 		"compacted to nothing":      put(),
 		"rewritten":                 put(batches(0, 4, 0, 10), batches(4, 6, 1, 20)),
-		"rewritten in a next epoch": put(batches(0, 4, 0, 10), batches(4, 6, 1, 10)),
+		"rewritten in a next epoch": put(batches(0, 4, 0, 10), batches(4, 8, 1, 10)),
 		"deleted":                   func(n *node) { n.disk.Lose(firstSegment) },
 		"deleted with its topic":    func(n *node) { n.disk.Lose("t-0") },
+		"with one batch rewritten in a next epoch": func(n *node) {
+			put(batches(0, 4, 0, 10), batches(4, 6, 1, 10))(n)
+			n.putFile("t-0/"+epochFile, marshalEpochs([]EpochEntry{{0, 0}, {1, 4}}))
+		},
 		"deleted by retention": func(n *node) {
 			n.disk.Lose(firstSegment)
 			n.putFile("t-0/"+fileName(8, logSuffix), nil)
@@ -140,6 +144,26 @@ func TestReplayMendsCorruptionAndOutranksAnOlderMark(t *testing.T) {
 	d, isReported := n.replay()
 	if !bytes.Equal(n.disk.Peek(firstSegment), whole) || isReported || d.clean || d.cleanEpoch != -1 {
 		t.Errorf("reported %t, clean %t, segments %q", isReported, d.clean, n.segmentContents())
+	}
+}
+
+// The CRC does not cover these bytes, and only the journal has the batches after the power loss.
+func TestReplayMendsACorruptOffsetOrEpoch(t *testing.T) {
+	size := len(batches(0, 2, 0, 10))
+	for _, flips := range [][]int{
+		{size}, {size + 7}, {size + 12}, {size + 15}, {2*size + 7}, {2*size + 15},
+		{size + 15, 3*size - 1},
+	} {
+		n, corrupt := newReplayScene(t), batches(0, 6, 0, 10)
+		for _, pos := range flips {
+			corrupt[pos] ^= 1
+		}
+		n.putFile(firstSegment, corrupt)
+		n.putFile("t-0/"+epochFile, marshalEpochs([]EpochEntry{{0, 0}, {1, 8}}))
+		_, isReported := n.replay()
+		if !bytes.Equal(n.disk.Peek(firstSegment), batches(0, 8, 0, 10)) || isReported {
+			t.Errorf("bytes %v: reported %t, segments %q", flips, isReported, n.segmentContents())
+		}
 	}
 }
 

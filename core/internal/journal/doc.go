@@ -52,6 +52,7 @@
 //     segments are fsynced.
 //   - In a copy of a running broker, and with a journal of release 1.5.0, a segment that was
 //     truncated and not written since looks as after a power loss. It gets the records back.
+//     So does one in which a single equal batch followed, until its epoch is checkpointed.
 //   - Releases before 1.5.0 recover other logs before they fail, and may delete segments. The owner
 //     restores a log that they have emptied, and reports any other missing segment.
 package journal

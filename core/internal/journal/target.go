@@ -19,8 +19,8 @@ type Target struct {
 	File  disk.File
 	Size  int64
 	// Differs is the first position at which the file has neither an entry's byte nor a zero, or
-	// -1. A power loss leaves no such byte.
-	Differs int64
+	// -1. A power loss leaves no such byte. LastDiffers is the last such position.
+	Differs, LastDiffers int64
 
 	writes  []write
 	lacking []write // those that the device does not have
@@ -28,6 +28,16 @@ type Target struct {
 
 // End is the position after the last entry.
 func (t *Target) End() int64 { return t.writes[len(t.writes)-1].end() }
+
+// At returns the rest of the entry that has a position, or nil.
+func (t *Target) At(pos int64) []byte {
+	for _, w := range t.writes {
+		if w.pos <= pos && pos < w.end() {
+			return w.bytes[pos-w.pos:]
+		}
+	}
+	return nil
+}
 
 func (r *Replay) apply(t *Target, done func(error)) {
 	r.Disk.List(path.Dir(t.Name), func(names []string, err error) {
@@ -97,9 +107,12 @@ func (t *Target) compareEntry(w write, found []byte) {
 		return
 	}
 	t.lacking = append(t.lacking, w)
-	for i := 0; i < len(found) && t.Differs < 0; i++ {
-		if found[i] != w.bytes[i] && found[i] != 0 {
-			t.Differs = w.pos + int64(i)
+	for i, b := range found {
+		if b == w.bytes[i] || b == 0 {
+			continue
+		}
+		if t.LastDiffers = w.pos + int64(i); t.Differs < 0 {
+			t.Differs = t.LastDiffers
 		}
 	}
 }
