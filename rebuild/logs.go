@@ -100,7 +100,7 @@ func (l *logCopy) read(r *datadir.Reader, j journal, bases []int64, start int64)
 	if err != nil {
 		return err
 	}
-	b = j.replayed(filepath.Base(l.path)+"/"+segmentName(last), b)
+	b = j.replayed(filepath.Base(l.path)+"/"+segmentName(last), b, epochs)
 	end := last
 	for len(b) > 0 {
 		batch, rest, err := record.Parse(b)
