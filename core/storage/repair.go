@@ -35,6 +35,7 @@ type repair struct {
 	isWidened bool // see widen
 
 	omitted []OffsetRange // the parts of the ranges that were below the log start
+	txns    writtenTxns
 }
 
 // Repair repairs each segment that has corrupt ranges, as far as it can. done gets the number of
@@ -163,8 +164,12 @@ func (r *repair) write(done func(error)) {
 			done(err)
 			return
 		}
-		r.made.aborted.entries = slices.DeleteFunc(slices.Clone(r.seg.aborted.entries), r.omits)
-		r.copyValid(pos, r.seg.size, offset, done)
+		r.copyValid(pos, r.seg.size, offset, func(err error) {
+			if err == nil {
+				r.indexAborts()
+			}
+			done(err)
+		})
 	})
 }
 
@@ -297,6 +302,7 @@ func (r *repair) append(batches []byte, done func(error)) {
 	for rest := batches; len(rest) > 0; {
 		b, after, _ := record.Parse(rest)
 		r.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), b.CRC(), r.log.config.IndexIntervalBytes)
+		r.txns.add(b)
 		rest = after
 	}
 	r.made.file.WriteAt([][]byte{batches}, pos, r.step(done))

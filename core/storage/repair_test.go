@@ -386,6 +386,35 @@ func TestRepairBringsBackNoAbortedRecordThatCompactionHasRemoved(t *testing.T) {
 	}
 }
 
+func TestRepairWithoutAnAbortMarkerHidesNoCommittedRecord(t *testing.T) {
+	for _, hasData := range []bool{false, true} {
+		r := &rotting{node: newNode(t, 1)}
+		r.l = r.open(r.options(compactConfig()))
+		for i, commit := range []bool{false, true} {
+			r.append(r.l, producerOf(r.node, 7, int32(i), true, put(fmt.Sprint(i), "x")), 0)
+			r.append(r.l, marker(7, 0, commit), 0)
+		}
+		r.roll(r.l)
+		r.l.SetHighWatermark(4)
+		r.good = r.content(r.l)
+		var want []AbortedTxn
+		wantEnd := int64(4)
+		if r.flip(1, 65, 1); hasData {
+			want, wantEnd = []AbortedTxn{{7, 0, 1, unmarked}}, 2
+		} else {
+			r.flip(0, 65, 1)
+		}
+		r.inspectAll()
+		if err := r.repair(r.good[2:]); err != nil {
+			t.Fatal(err)
+		}
+		got, end := r.l.AbortedTxns(0, 4), r.l.EndOfAnswer(0, 4)
+		if !slices.Equal(got, want) || end != wantEnd {
+			t.Errorf("aborted %v, response ends at %d; want %v, %d", got, end, want, wantEnd)
+		}
+	}
+}
+
 func TestSecondRepairStillKnowsWhatWasCompacted(t *testing.T) {
 	r := &rotting{node: newNode(t, 1)}
 	r.l = r.open(r.options(compactConfig()))
