@@ -73,7 +73,8 @@ func (d *Derived) node(id int32) *derivedNode {
 func (d *Derived) Observe(o *inspect.Observation) {
 	switch e := o.Event; e.Kind {
 	case event.Recovered, event.Truncated, event.SegmentRolled, event.CleaningBegan,
-		event.SegmentsReplaced, event.BecameLeader, event.BecameFollower, event.RaftBecame:
+		event.SegmentsReplaced, event.RecordsRepaired, event.BecameLeader, event.BecameFollower,
+		event.RaftBecame:
 		d.observeLog(d.node(o.Node), e, o.T)
 	case event.NodeStarting, event.SnapshotLoaded:
 		d.node(o.Node).derivedImage = derivedImage{}
@@ -103,6 +104,8 @@ func (d *Derived) observeLog(n *derivedNode, e *event.Event, now scheduler.Insta
 		l.sample(l.next, "rolled a segment", now)
 	case event.CleaningBegan:
 		l.compactedTo = max(l.compactedTo, e.Offset+e.Len)
+	case event.RecordsRepaired: // the copy is as compacted as its source
+		l.compactedTo = max(l.compactedTo, min(e.Offset+e.Len, d.model.Intern(l.id).Cleaned.To))
 	case event.SegmentsReplaced:
 		l.sample(e.Offset, "compacted the log", now)
 	}

@@ -49,7 +49,7 @@ type derivedLog struct {
 	changes     int               // rolls and compactions since the replay began
 	producers   *oracle.Producers // nil: the replay begins again
 	next        int64             // the replay has all batches below this offset
-	compactedTo int64             // below it, the node's cleaner may have removed batches
+	compactedTo int64             // below it, a cleaner may have removed batches from this log
 	openedEnd   int64             // a crash may have torn the producer snapshots up to here
 }
 
