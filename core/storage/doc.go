@@ -57,6 +57,7 @@
 //   - A new epoch reaches leader-epoch-checkpoint seconds after its first batch. After a crash in
 //     that time, recovery cuts the log at a corrupt range next to that batch.
 //   - lockstepd verify finds a raised epoch in a log's last batch only after a clean shutdown.
+//   - A stale closed segment with the same size and the same CRC of its first batch goes unnoticed.
 //   - A follower accepts a wrong offset in a response's only batch, so leaders validate what they
 //     read from disk for it. Apache Kafka's leaders and older releases do not.
 //
