@@ -180,7 +180,7 @@ var (
 		"Produce requests to the share group's dead-letter topic.")
 	failedDeadLetterProduces = counter(
 		"kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total",
-		"Failed produce requests to the dead-letter topic. The broker retries for 30 seconds.")
+		"Failed produce requests to the dead-letter topic. The broker retries through an outage.")
 )
 
 // The controller and the metadata quorum.

@@ -35,7 +35,7 @@ func (q *queue) gather(parts []part, room int) {
 		return
 	}
 	x := q.letters[len(parts)]
-	p := part{letter: x, from: x.next, copies: q.w.needs.GroupConfig(x.Group, CopyRecord) == "true"}
+	p := part{letter: x, from: x.next, copies: q.copies(x)}
 	if n := len(parts); n > 0 && parts[n-1].has(x) {
 		p.log, p.readFrom, p.readTo = parts[n-1].log, parts[n-1].readFrom, parts[n-1].readTo
 		q.gather(append(parts, p), room)
@@ -60,10 +60,10 @@ func (q *queue) read(p *part, room int, done func()) {
 	}
 	from := max(x.next, leads.Log().LogStartOffset())
 	onRead := func(s replica.Records, err error) {
-		mayHeal := errors.Is(err, replica.ErrNotLoaded) || errors.Is(err, storage.ErrCorrupt)
-		if err != nil && mayHeal && p.waited < leastPatience {
+		if q.waitsFor(p, err, len(leads.Replicas())) {
 			p.waited += firstBackoff
-			q.w.env.Loop.AfterFunc(firstBackoff, func() { q.read(p, room, done) })
+			q.w.remind(x, err)
+			q.w.env.Loop.AfterFunc(firstBackoff, func() { q.readAgain(p, room, done) })
 			return
 		}
 		if err != nil {
@@ -87,4 +87,30 @@ func (q *queue) read(p *part, room int, done func()) {
 		Verify: true, ForConsumer: true,
 	}
 	leads.Read(r, false, onRead)
+}
+
+func (q *queue) copies(x *pending) bool {
+	return q.w.needs.GroupConfig(x.Group, CopyRecord) == "true"
+}
+
+// waitsFor reports whether a failed read is repeated. A key and a value are awaited as long as the
+// store or another replica may have them. Otherwise the read only shows which offsets have records.
+func (q *queue) waitsFor(p *part, err error, replicas int) bool {
+	isRemote, isCorrupt := errors.Is(err, replica.ErrNotLoaded), errors.Is(err, storage.ErrCorrupt)
+	mayArrive := isRemote || isCorrupt && replicas > 1
+	return mayArrive && p.copies || (isRemote || isCorrupt) && p.waited < leastPatience
+}
+
+// readAgain repeats a read, or abandons the batch if the letter is no longer for this queue.
+func (q *queue) readAgain(p *part, room int, done func()) {
+	switch x := p.letter; {
+	case !x.IsMine():
+		q.busy = false
+		q.next()
+	case q.isRedirected(x):
+		q.postAgain(errRedirected)
+	default:
+		p.copies = q.copies(x)
+		q.read(p, room, done)
+	}
 }

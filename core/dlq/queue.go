@@ -147,22 +147,21 @@ func (q *queue) answered(err error) {
 	switch {
 	case err == nil:
 		q.written()
-	case q.isHopeless():
-		q.giveUp(err)
 	case err == kerr.OutOfOrderSequenceNumber, err == kerr.UnknownProducerID,
-		err == kerr.InvalidProducerEpoch, err == kerr.MessageTooLarge, err == kerr.RecordListTooLarge,
-		err == kerr.InvalidTimestamp:
+		err == kerr.InvalidProducerEpoch, isRejection(err):
 		q.postAgain(err) // by another producer, in smaller batches, or later
 	case mayRetry(err):
+		q.w.remind(q.sent.letters[0], err)
 		q.w.env.Loop.AfterFunc(backoff(q.sent.tries), q.sendAgain)
 	default:
 		q.giveUp(err)
 	}
 }
 
-// isHopeless reports whether each letter of the batch was tried for long enough.
-func (q *queue) isHopeless() bool {
-	return !slices.ContainsFunc(q.sent.letters, func(x *pending) bool { return !q.w.isHopeless(x) })
+// isRejection reports whether a batch does not suit the topic's settings. Another batch may.
+func isRejection(err error) bool {
+	return err == kerr.MessageTooLarge || err == kerr.RecordListTooLarge ||
+		err == kerr.InvalidTimestamp
 }
 
 // mayRetry reports whether an error may be over soon. One that is none of Kafka's is a connection's.
@@ -172,13 +171,24 @@ func mayRetry(err error) bool {
 }
 
 // sendAgain sends the same batch, if one of its letters is still to be written here.
+// An operator ends the retries by giving a group another dead-letter topic, or none.
 func (q *queue) sendAgain() {
+	if slices.ContainsFunc(q.letters, q.isRedirected) {
+		q.postAgain(errRedirected)
+		return
+	}
 	if slices.ContainsFunc(q.sent.letters, func(x *pending) bool { return x.IsMine() }) {
 		q.send()
 		return
 	}
 	q.producerID, q.busy = -1, false // whether the batch is written stays unknown
 	q.next()
+}
+
+var errRedirected = errors.New("a group has changed its dead-letter topic")
+
+func (q *queue) isRedirected(x *pending) bool {
+	return q.w.needs.GroupConfig(x.Group, TopicName) != q.topic
 }
 
 // written goes on behind the batch.
@@ -193,7 +203,7 @@ func (q *queue) written() {
 			if s.batch != nil {
 				q.w.meter(x.Group).Records += s.reached[i] - x.next
 			}
-			x.next, x.tries, x.since = s.reached[i], 0, now
+			x.advance(s.reached[i], now)
 		}
 		if x.next > x.Last {
 			whole = append(whole, x)

@@ -50,6 +50,8 @@ type Writer struct {
 	queues map[destination]*queue
 	meters map[string]*usedMeter
 	swept  scheduler.Instant // when expireMeters last ran
+
+	remindAt scheduler.Instant // no log line about a waiting letter before then
 }
 
 // NewWriter makes a writer.
@@ -59,7 +61,8 @@ func NewWriter(e *env.Env, n Needs) *Writer {
 	}
 }
 
-// A letter fails when it was tried so often and for so long.
+// A letter outlasts any outage. It fails only if the settings forbid it, or if its topic has rejected
+// it so often and for so long.
 const (
 	leastTries    = 5
 	leastPatience = 30 * time.Second
@@ -73,17 +76,26 @@ var ErrNotMine = errors.New("dlq: the partition has another leader")
 // pending is a letter until it is written.
 type pending struct {
 	Letter
-	next  int64             // the first offset that is not written
-	tries int               // since something was written
-	since scheduler.Instant // when the first of them began
-	done  func(error)
+	next  int64 // the first offset that is not written
+	tries int   // since something was written
+	// rejections counts those tries whose batch did not suit the topic's settings.
+	rejections    int
+	firstRejected scheduler.Instant
+	remindAt      scheduler.Instant // from then on the wait is worth a log line
+	done          func(error)
+}
+
+// advance notes that the offsets below next are written.
+func (x *pending) advance(next int64, now scheduler.Instant) {
+	x.next, x.tries, x.rejections, x.remindAt = next, 0, 0, now.Add(leastPatience)
 }
 
 // Write writes a letter. done runs in a later turn. ErrNotMine leaves the letter to another broker. After
 // any other error the records have no dead letter, or none of which the broker knows; the writer has said
 // why.
 func (w *Writer) Write(l Letter, done func(error)) {
-	x := &pending{Letter: l, next: l.First, since: w.env.Loop.Now(), done: done}
+	x := &pending{Letter: l, next: l.First, done: done}
+	x.advance(l.First, w.env.Loop.Now())
 	w.env.Loop.Defer(func() { w.post(x) })
 }
 
@@ -116,24 +128,45 @@ func (w *Writer) post(x *pending) {
 
 // postLater posts a letter again, unless that is hopeless by now.
 func (w *Writer) postLater(x *pending, err error) {
-	if x.tries++; w.isHopeless(x) {
+	if x.tries++; isRejection(err) && w.isHopeless(x) {
 		w.fail(x, err)
 		return
 	}
+	w.remind(x, err)
 	w.env.Loop.AfterFunc(backoff(x.tries), func() { w.post(x) })
 }
 
+// isHopeless counts a rejection, and reports whether it is the last.
 func (w *Writer) isHopeless(x *pending) bool {
-	return x.tries >= leastTries && w.env.Loop.Now().Sub(x.since) >= leastPatience
+	now := w.env.Loop.Now()
+	if x.rejections++; x.rejections == 1 {
+		x.firstRejected = now
+	}
+	return x.rejections >= leastTries && now.Sub(x.firstRejected) >= leastPatience
 }
 
 func backoff(tries int) time.Duration { return min(firstBackoff<<min(tries-1, 10), lastBackoff) }
 
+// reminderPeriod is the least time between two log lines about waiting letters.
+const reminderPeriod = time.Minute
+
+// remind tells the operator of a letter that has waited for long, and may hold up its group.
+func (w *Writer) remind(x *pending, err error) {
+	if now := w.env.Loop.Now(); now >= max(x.remindAt, w.remindAt) {
+		w.remindAt = now.Add(reminderPeriod)
+		w.emit(event.DeadLettersWaiting, x, err)
+	}
+}
+
 // fail tells the operator of records that have no dead letter.
 func (w *Writer) fail(x *pending, err error) {
+	w.emit(event.DeadLettersLost, x, err)
+	x.done(err)
+}
+
+func (w *Writer) emit(kind event.Kind, x *pending, err error) {
 	w.env.Event.Emit(&event.Event{
-		Kind: event.DeadLettersLost, Partition: x.Source, Peer: -1, Epoch: -1,
+		Kind: kind, Partition: x.Source, Peer: -1, Epoch: -1,
 		Offset: x.next, Len: x.Last + 1 - x.next, Note: "group " + x.Group + ": " + err.Error(),
 	})
-	x.done(err)
 }

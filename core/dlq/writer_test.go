@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/replica"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
@@ -210,15 +211,10 @@ func TestDeadLetterSaysWhereItsRecordIsFromAndWhy(t *testing.T) {
 }
 
 func TestDeadLetterLacksARecordThatMayNotOrCannotBeCopied(t *testing.T) {
-	const segment = "t-0/00000000000000000000.log"
 	for name, arrange := range map[string]func(*rig){
 		"the group copies none": func(r *rig) { r.settings[CopyRecord] = "false" },
 		"it is too large":       func(r *rig) { r.maxBytes = 1000 },
 		"another broker leads":  func(r *rig) { r.Elect(sourceID, 2) },
-		"it stays corrupt": func(r *rig) {
-			r.Run(time.Minute) // the batch leaves the log's memory
-			r.Disk.CorruptBit(segment, 500, 1)
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -348,24 +344,31 @@ var obstacles = map[string]func(*rig) func(){
 	},
 }
 
-func TestLetterOutlastsAnObstacleFor30Seconds(t *testing.T) {
+func TestLetterOutlastsAnyObstacle(t *testing.T) {
 	for name, obstruct := range obstacles {
-		for _, outcome := range []string{"remedied", "lasting", "deposed"} {
+		for _, outcome := range []string{"remedied", "lasting", "deposed", "unset"} {
 			t.Run(name+"/"+outcome, func(t *testing.T) {
 				r := newRig(t)
 				r.produce("a")
 				remedy := obstruct(r)
 				result := r.write(0, 0)
-				if r.Run(leastPatience - time.Second); *result != errUnfinished || len(r.requests) > 12 {
+				if r.Run(5 * time.Minute); *result != errUnfinished || len(r.requests) > 70 {
 					t.Fatalf("%v after %d requests", *result, len(r.requests))
+				}
+				if n := r.reminders(); n != 5 {
+					t.Errorf("%d log lines in five minutes", n)
+				}
+				if outcome == "unset" {
+					r.settings[TopicName] = ""
 				}
 				if r.isMine = outcome != "deposed"; outcome == "remedied" {
 					remedy()
 				}
-				r.Run(lastBackoff + time.Second)
+				r.Run(2*lastBackoff + time.Second)
 				isAsExpected := map[string]bool{
 					"remedied": *result == nil && len(r.written) == 1,
-					"lasting":  *result != nil && *result != errUnfinished && len(r.lost()) == 1,
+					"lasting":  *result == errUnfinished && len(r.lost()) == 0,
+					"unset":    *result != nil && *result != errUnfinished && len(r.lost()) == 1,
 					"deposed":  *result == ErrNotMine && len(r.lost()) == 0,
 				}
 				if !isAsExpected[outcome] {
@@ -399,5 +402,74 @@ func TestProgressRenewsTheTimeOfALongLetter(t *testing.T) {
 	r.Must(r.await(r.write(0, 2)))
 	if r.expectWritten("0:k=a", "1:k=b", "2:k=c"); r.producers != 1 {
 		t.Errorf("%d producer ids for three batches", r.producers)
+	}
+}
+
+func (r *rig) reminders() (n int) {
+	for _, e := range r.Events {
+		if e.Kind == event.DeadLettersWaiting {
+			n++
+		}
+	}
+	return n
+}
+
+func TestOnlyLastingRejectionsFailALetter(t *testing.T) {
+	outage := slices.Repeat([]error{kerr.NotEnoughReplicas}, 20)
+	for rejections, want := range map[int]error{6: nil, 20: kerr.MessageTooLarge} {
+		r := newRig(t)
+		r.produce("a")
+		r.errs = slices.Concat(outage, slices.Repeat([]error{kerr.MessageTooLarge}, rejections))
+		result := r.write(0, 0)
+		if r.Run(5 * time.Minute); *result != want {
+			t.Errorf("after %d rejections: %v, want %v", rejections, *result, want)
+		}
+	}
+}
+
+func TestLetterWaitsForARecordThatMayStillArrive(t *testing.T) {
+	for _, c := range []struct {
+		err           error
+		replicas      int
+		copies, waits bool
+	}{
+		{replica.ErrNotLoaded, 1, true, true},
+		{replica.ErrNotLoaded, 1, false, false},
+		{storage.ErrCorrupt, 3, true, true},
+		{storage.ErrCorrupt, 1, true, false},
+		{nil, 3, true, false},
+	} {
+		if new(queue).waitsFor(&part{copies: c.copies, waited: time.Hour}, c.err, c.replicas) != c.waits {
+			t.Errorf("%+v", c)
+		}
+	}
+}
+
+// awaitingRepair returns a rig whose letter has waited five minutes for its corrupt record.
+func awaitingRepair(t *testing.T) (*rig, *error) {
+	r := newRig(t)
+	r.produce(strings.Repeat("v", 1000))
+	r.Run(time.Minute) // the batch leaves the log's memory
+	r.Disk.CorruptBit("t-0/00000000000000000000.log", 500, 1)
+	result := r.write(0, 0)
+	if r.Run(5 * time.Minute); *result != errUnfinished || r.reminders() == 0 {
+		t.Fatalf("%v after %d log lines", *result, r.reminders())
+	}
+	return r, result
+}
+
+func TestLetterWaitsForARepairUntilItsGroupCopiesNoRecords(t *testing.T) {
+	r, result := awaitingRepair(t)
+	r.settings[CopyRecord] = "false"
+	r.Must(r.await(result))
+	r.expectWritten("0:=")
+}
+
+func TestDeposedLeaderWritesNoLetterForARecordThatItAwaited(t *testing.T) {
+	r, result := awaitingRepair(t)
+	r.isMine = false
+	r.Elect(sourceID, 2)
+	if err := r.await(result); err != ErrNotMine || len(r.written) > 0 {
+		t.Errorf("%v, written %q", err, r.written)
 	}
 }

@@ -270,6 +270,8 @@ const (
 	// there. Note: the key of the copy's claim
 	RemoteStoreShared
 
+	DeadLettersWaiting // a dead letter cannot be written yet. Fields as for DeadLettersLost
+
 	numKinds
 )
 
@@ -299,6 +301,7 @@ var kindNames = [numKinds]string{
 	ReplicaThrottled:   "replica-throttled",
 	AccessDenied:       "access-denied",
 	DeadLettersLost:    "dead-letters-lost",
+	DeadLettersWaiting: "dead-letters-waiting",
 	RecoveryWaiting:    "recovery-waiting",
 	LogsCompared:       "logs-compared",
 	CommittedSetAside:  "committed-set-aside",

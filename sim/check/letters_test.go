@@ -52,8 +52,8 @@ func TestAnAcceptedRecordHasNoDeadLetter(t *testing.T) {
 	wants(t, s.Wrote(0, 5, Letter{}, 3*second), "was accepted")
 }
 
-func TestADeadLetterMayBeMissingOnlyAfterHalfAMinute(t *testing.T) {
-	for after, want := range map[scheduler.Instant]int64{20 * second: 5, 32 * second: -1} {
+func TestADeadLetterMayNotBeMissingHoweverLongTheLeaderTried(t *testing.T) {
+	for after, want := range map[scheduler.Instant]int64{20 * second: 5, 32 * second: 5} {
 		state, s := lettered()
 		s.Said(0, 5, Rejected)
 		s.Acknowledged("m", 0, 5, Rejected, 2*second, 2*second)

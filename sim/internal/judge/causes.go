@@ -47,7 +47,7 @@ var causes = map[Cause][]Waiver{
 	},
 	// Share groups deliver at least once, and archive a record after its last delivery.
 	Requested: {
-		Retained, Compacted, TierDisabled, QuorumRecovered, LetterRepeated, LettersLost,
+		Retained, Compacted, TierDisabled, QuorumRecovered, LetterRepeated,
 		LeaderDeposed, FetchUnanswered,
 	},
 	Delay: {

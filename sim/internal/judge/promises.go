@@ -105,8 +105,7 @@ func Promises() []Promise {
 				"record has one dead letter",
 			Limits: "A deposed leader may deliver a record again (`leader-deposed`). A lost " +
 				"response uses up a delivery (`fetch-unanswered`). A new leader may repeat " +
-				"a dead letter (`letter-repeated`), and a leader drops one after trying " +
-				"for 30 s (`letters-lost`).",
+				"a dead letter (`letter-repeated`).",
 		},
 		{
 			ID: "P12", With: "unclean.recovery.rule=most-complete, the default",

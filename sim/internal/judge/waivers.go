@@ -24,7 +24,7 @@ type WaiverRow struct {
 // be strict about them.
 var retired = []string{
 	"eligible-crashed", "late-transaction", "offset-unknown", "volume-swapped",
-	"batch-retried", "producer-compacted",
+	"batch-retried", "producer-compacted", "letters-lost",
 	"bounds-unknown", "member-searching", "other-writes",
 }
 

@@ -51,7 +51,7 @@ func (c *Cluster) applyToNode(n *Node, e *event.Event) {
 func isOfReplica(k event.Kind) bool {
 	switch k {
 	case event.PartitionChanged, event.UncleanElection, event.RecoveryWaiting, event.LogsCompared,
-		event.DeadLettersLost, event.RemoteSegmentDeleted,
+		event.DeadLettersLost, event.DeadLettersWaiting, event.RemoteSegmentDeleted,
 		event.ReplicaOffline: // it may have no log
 		return false
 	}

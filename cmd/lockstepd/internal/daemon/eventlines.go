@@ -311,6 +311,9 @@ var eventLines = [event.NumKinds]eventLine{
 		"cannot copy %s from offset %d to the object store: %s. Move the partition's leadership "+
 			"to another replica, which copies its own segment", partition, offset, note)),
 
+	event.DeadLettersWaiting: says(loggerServer, levelWarn,
+		"cannot write the dead letter for offset %d of %s yet: %s. The broker keeps trying, and "+
+			"the share group may stall meanwhile", offset, partition, note),
 	event.DeadLettersLost: says(loggerServer, levelError,
 		"a share group archived %d offsets of %s from offset %d without a dead letter: %s",
 		length, partition, offset, note),

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"sort"
 	"strconv"
-	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
@@ -16,29 +15,13 @@ import (
 // I20, dead-letter topics of share groups (P11, KIP-1191): each record that the group gives up has
 // a dead letter, and only one; a record that a member accepted has none. A leader that takes over
 // cannot know whether the last one has written a letter, so each change of the leader may bring one
-// more. A letter may be missing if the leader could not write it for as long as Kafka's brokers
-// try.
+// more.
 
 // Letter is a record of the dead-letter topic.
 type Letter struct {
 	Partition int
 	Offset    int64
 	Writer    int64 // its producer id
-}
-
-// lostLetters is that a leader gave up the letters of some records.
-type lostLetters struct {
-	partition event.Partition
-	logmodel.OffsetRange
-	t scheduler.Instant
-}
-
-// letterPatience is how long a leader tries at least.
-const letterPatience = 30 * time.Second
-
-func (s *Shares) onDeadLettersLost(_ *logmodel.Node, e *event.Event) {
-	lost := logmodel.OffsetRange{From: e.Offset, To: e.Offset + e.Len}
-	s.lostLetters = append(s.lostLetters, lostLetters{e.Partition, lost, s.state.Now})
 }
 
 // Wrote says that the dead-letter topic has a letter for a record.
@@ -112,7 +95,7 @@ func (s *Shares) Unwritten(partition int, start, end int64) int64 {
 	for offset := start; offset < end; offset++ {
 		r := s.at(partition, offset)
 		if r.accepts == 0 && len(r.letters) == 0 && s.isOver(partition, r) &&
-			s.isRecord(partition, offset) && !s.isLetterLost(partition, offset, r.lastAsked()) &&
+			s.isRecord(partition, offset) &&
 			!s.isCompacted(partition, offset) && !s.isLetterDeleted(r) &&
 			!s.isDeleted(partition, offset) && !s.isAppendLost(r) && !s.IsLost(partition, offset) {
 			return offset
@@ -197,12 +180,4 @@ func (s *Shares) isCompacted(partition int, offset int64) bool {
 	p := s.state.Intern(s.partitions[partition])
 	return s.ledger.Waives(judge.I20, judge.Compacted,
 		p.IsSuperseded(offset) || p.AreGone(offset, offset+1))
-}
-
-func (s *Shares) isLetterLost(partition int, offset int64, since scheduler.Instant) bool {
-	return slices.ContainsFunc(s.lostLetters, func(l lostLetters) bool {
-		covers := l.partition == s.partitions[partition] && l.From <= offset && offset < l.To
-		return covers && l.t.Sub(since) >= letterPatience &&
-			s.ledger.Waives(judge.I20, judge.LettersLost, true)
-	})
 }

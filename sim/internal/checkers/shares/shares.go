@@ -21,14 +21,13 @@ const none = logmodel.None
 
 // Shares is what the members of a share group saw.
 type Shares struct {
-	state       *coordinators.Checker
-	ledger      *judge.Ledger
-	violations  judge.Violations
-	lostLetters []lostLetters
-	partitions  []event.Partition
-	records     [][]sharedRecord      // by partition, then offset
-	unheard     [][]scheduler.Instant // by partition: when members gave up to wait for a fetch
-	limit       int16
+	state      *coordinators.Checker
+	ledger     *judge.Ledger
+	violations judge.Violations
+	partitions []event.Partition
+	records    [][]sharedRecord      // by partition, then offset
+	unheard    [][]scheduler.Instant // by partition: when members gave up to wait for a fetch
+	limit      int16
 	// letterTopic is the group's dead-letter topic; empty if it has none.
 	letterTopic string
 	group       string // its id; empty: the history is not compared with committed records
@@ -89,7 +88,6 @@ func New(
 		unheard: make([][]scheduler.Instant, len(partitions)),
 	}
 	s.ledger = l.To(s.violations.Add)
-	c.On.AfterNode[event.DeadLettersLost].Add(s.onDeadLettersLost)
 	c.On.After[event.Appended].Add(s.onAppended)
 	return s
 }
