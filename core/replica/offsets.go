@@ -52,7 +52,7 @@ func (m *Manager) ListOffset(id event.Partition, q ListOffsetQuery, done func(Li
 		}
 		done(ListOffsetResult{Timestamp: -1, Offset: start, LeaderEpoch: p.log.EpochAt(start)})
 	case maxTimestamp:
-		p.log.MaxTimestampOffset(p.readableEnd(&q), p.onLookup(q, done))
+		p.maxTimestampOffset(p.readableEnd(&q), q.Timeout, p.onLookup(q, done))
 	case latestTieredTimestamp, earliestPendingUploadTS:
 		p.tieredOffset(&q, done)
 	default:

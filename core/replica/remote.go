@@ -17,7 +17,8 @@ type RemoteLog interface {
 	// FetchWait is how long a fetch waits for a load at least.
 	FetchWait() time.Duration
 	// FindTimestamp searches the records below the local start. The result's offset is -1 if all
-	// are older. A timeout of 0 is the broker's. done may run before FindTimestamp returns.
+	// are older, and its timestamp is then an upper bound of theirs, or -1 without records.
+	// A timeout of 0 is the broker's. done may run before FindTimestamp returns.
 	FindTimestamp(timestamp int64, timeout time.Duration, done func(ListOffsetResult))
 	// CopiedEnd gives the offset after the last copied record, or -1. Otherwise as FindTimestamp.
 	CopiedEnd(timeout time.Duration, done func(end int64, err error))

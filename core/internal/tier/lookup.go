@@ -102,6 +102,7 @@ type search struct {
 	*waiter
 	timestamp int64
 	offset    int64 // no earlier record matches
+	largest   int64 // of the timestamps of the segments so far, by their metadata
 	working   bool
 	done      func(replica.ListOffsetResult)
 }
@@ -110,7 +111,7 @@ type search struct {
 func (t *partition) FindTimestamp(
 	timestamp int64, timeout time.Duration, done func(replica.ListOffsetResult),
 ) {
-	s := &search{timestamp: timestamp, done: done}
+	s := &search{timestamp: timestamp, largest: -1, done: done}
 	s.waiter = t.newWaiter(timeout, func(err error) { done(replica.ListOffsetResult{Err: err}) })
 	s.poll = s.advance
 	s.resume()
@@ -137,10 +138,10 @@ func (s *search) advance() error {
 				return err
 			}
 		}
-		s.offset = end
+		s.offset, s.largest = end, max(s.largest, span.MaxTimestamp)
 	}
 	s.end()
-	s.done(replica.ListOffsetResult{Timestamp: -1, Offset: -1, LeaderEpoch: -1})
+	s.done(replica.ListOffsetResult{Timestamp: s.largest, Offset: -1, LeaderEpoch: -1})
 	return nil
 }
 

@@ -215,7 +215,8 @@ func TestSearchByTimestampFindsTheFirstRemoteRecordThatIsNotOlder(t *testing.T) 
 	for offset, b := range r.batches {
 		want := replica.ListOffsetResult{Offset: max(int64(offset), 3)}
 		if want.Timestamp = r.batches[want.Offset].MaxTimestamp(); offset == 30 {
-			want = replica.ListOffsetResult{Timestamp: -1, Offset: -1, LeaderEpoch: -1}
+			want = replica.ListOffsetResult{Offset: -1, LeaderEpoch: -1}
+			want.Timestamp = r.batches[29].MaxTimestamp()
 		}
 		got := r.findTimestamp(b.MaxTimestamp(), 0)
 		if r.Run(50 * time.Millisecond); *got != want {

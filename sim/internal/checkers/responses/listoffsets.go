@@ -63,7 +63,7 @@ func (c *Checker) Listed(q *Question, a Listed, client string, now scheduler.Ins
 		return // the cleaner may take the record at any moment
 	}
 	if c.ledger.Waives(judge.H3, judge.LatestDeleted,
-		q.timestamp == MaxTimestamp && lostLatest(q.replica, after.Local)) {
+		q.timestamp == MaxTimestamp && lostLatest(q.replica, after.Start)) {
 		return
 	}
 	if c.ledger.Waives(judge.H3, judge.RemoteMetadataLost,
@@ -146,14 +146,14 @@ func (q *Question) judgeFirst(a Listed, after *logmodel.Extent) string {
 	return q.judgeRecord(a)
 }
 
-// judgeLatest: the first record with the latest time of the local log, if the asker may read it.
+// judgeLatest: the first record with the latest time of both tiers, if the asker may read it.
 func (q *Question) judgeLatest(a Listed, after *logmodel.Extent) string {
 	r := q.replica
-	if a.Offset < 0 || after.Local != q.before.Local {
+	if a.Offset < 0 || after.Start != q.before.Start {
 		return "" // a later record may not be committed yet
 	}
 	best, latest := int64(none), int64(math.MinInt64)
-	for i := r.SlotAt(after.Local); i < len(r.Slots); i++ {
+	for i := r.SlotAt(after.Start); i < len(r.Slots); i++ {
 		b := r.At(i)
 		if b.MaxTimestamp <= latest {
 			continue
@@ -163,7 +163,7 @@ func (q *Question) judgeLatest(a Listed, after *logmodel.Extent) string {
 			// it was the latest until this one came
 			return q.judgeRecord(a)
 		}
-		best = max(at, after.Local)
+		best = max(at, after.Start)
 	}
 	if a.Offset != best {
 		return fmt.Sprintf("it is record %d", best)
