@@ -239,3 +239,33 @@ func TestTransactionThatLostItsMarkerStaysOpenAndIsReported(t *testing.T) {
 	}
 	w.expectNote(event.RemoteLogResumed, "the transaction at offset 0")
 }
+
+func TestSoleReplicaWithAnOldLogContinuesAfterTheStore(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	n, dir := w.nodes[0], tieredPartition.String()
+	w.append(5)
+	w.wait(time.Second)
+	old := map[string][]byte{}
+	for _, name := range n.disk.NamesIn(dir + "/") {
+		old[name] = slices.Clone(n.disk.Peek(name))
+	}
+	w.fill(2)
+	w.kill(n)
+	n.disk.Lose(dir)
+	for name, content := range old {
+		if err := n.disk.Put(name, content); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.loseLogs(n)
+	w.expectResumedAt(25)
+}
+
+func TestSoleReplicaWithItsWholeLogLeadsWithoutTheStore(t *testing.T) {
+	w := newTieredWorld(t, 1)
+	w.fill(1)
+	w.append(3)
+	w.bucket.Inject(simstore.Fault{Kind: simstore.Hang})
+	w.loseLogs(w.nodes[0])
+	w.append(1)
+}

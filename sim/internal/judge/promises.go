@@ -130,8 +130,8 @@ func Promises() []Promise {
 				"(`tier-disabled`). Objects of a topic that `lockstepd recover` lost stay " +
 				"(`quorum-recovered`), and so may a late upload (`uploader-stopped`). " +
 				"A new leader may reuse remote offsets if " +
-				"`remote.log.resume.timeout.ms` is set, or if it is the only replica and " +
-				"has lost just a part of its log.",
+				"`remote.log.resume.timeout.ms` is set, or if it has lost just a part of " +
+				"its log and the controller knows of no unclean shutdown.",
 		},
 		{
 			ID: "P14", With: "three replicas and voters, min.insync.replicas=2",

@@ -60,7 +60,7 @@ func (c *Checker) checkElected(r *logmodel.Replica, e logmodel.Election) {
 }
 
 // mustResume reports whether the promise covers a new leader: its log was empty, or it has won
-// an unclean election among several replicas.
+// an unclean election.
 func (c *Checker) mustResume(r *logmodel.Replica) bool {
 	img := c.Inspector.Image(r.Node.ID)
 	if img == nil {
@@ -69,8 +69,7 @@ func (c *Checker) mustResume(r *logmodel.Replica) bool {
 	c.NoteTierConfig(r.Partition, img)
 	reg := r.Partition.In(img)
 	hasResumed := c.remote.resumed[election{r.Partition, r.Epoch}]
-	return reg != nil &&
-		(r.End == r.LogStart || hasResumed || reg.Recovering && len(reg.Replicas) > 1)
+	return reg != nil && (r.End == r.LogStart || hasResumed || reg.Recovering)
 }
 
 func (c *Checker) noteResumed(r *logmodel.Replica, e *event.Event) {
