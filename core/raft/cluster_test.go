@@ -163,7 +163,8 @@ func (m *machine) open(p *proc, e *env.Env, cfg Config) {
 	cfg.LogConfig.SegmentBytes = 4096
 	cfg.LogConfig.MaxMessageBytes = 1000
 	open(e, cfg, fakePeers{p}, p, func(n *Node, err error) {
-		if errors.Is(err, ErrMetadataLost) || isCorrupt(err) && len(cfg.Voters) == 1 {
+		isDamaged := isCorrupt(err) || errors.Is(err, ErrQuorumState)
+		if errors.Is(err, ErrMetadataLost) || isDamaged && len(cfg.Voters) == 1 {
 			m.refused = err
 			return
 		}

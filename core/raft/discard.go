@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
@@ -60,6 +61,23 @@ func hasOtherVoters(cfg *Config, recorded []int32) bool {
 	static, alone := voterIDs(cfg.Voters), []int32{cfg.NodeID}
 	return !cfg.CanBecomeVoter ||
 		len(static)+len(recorded) > 0 && !slices.Equal(static, alone) && !slices.Equal(recorded, alone)
+}
+
+// forgetElection treats a corrupt quorum-state as a lost one, unless no other voter can make up for
+// it. The file stays until the next election state replaces it, so a restart decides the same.
+func (o *opening) forgetElection() error {
+	if !hasOtherVoters(&o.cfg, o.votersThen) {
+		return withVotesAdvice(o.badElection)
+	}
+	o.env.Event.Emit(&event.Event{
+		Kind: event.FileCorrupt, Partition: event.MetadataPartition, Peer: -1, Epoch: -1, Offset: -1,
+		Note: quorumStateName + ": " + o.badElection.Error(),
+	})
+	o.election, o.fileVersion, o.badElection = electionState{leader: none, voted: none}, -1, nil
+	if o.cfg.CanBecomeVoter {
+		o.election.memory = forgotten
+	}
+	return nil
 }
 
 // checkLog is check for a step that reads the log.

@@ -42,6 +42,33 @@ func TestVoterDiscardsUnusableFilesAndDoesNotHelpToElect(t *testing.T) {
 	}
 }
 
+func TestVoterWithACorruptQuorumStateBeginsOnProbation(t *testing.T) {
+	for _, voters := range []int{1, 3} {
+		c := newControllers(t, 1, voters, voters, false)
+		c.awaitCaughtUp()
+		m := c.machines[0]
+		m.stop(false)
+		fileDamages["cut"](m, quorumStateName)
+		c.cutOff(m.id)
+		m.start(voters)
+		if c.run(5 * time.Second); errors.Is(m.refused, ErrQuorumState) != (voters == 1) {
+			c.fail("of %d voters, the corrupt one starts with %v", voters, m.refused)
+		}
+		if voters == 1 {
+			continue
+		}
+		if !m.proc.raft.onProbation() {
+			c.fail("the voter has guessed its votes")
+		}
+		c.heal()
+		c.await("end of the probation", m.proc.raft.MayVote)
+		c.run(time.Second)
+		if _, err := parseQuorumState(m.disk.PeekDurable(quorumStateName)); err != nil {
+			c.fail("%v", err)
+		}
+	}
+}
+
 func TestOnlyVoterDiscardsNothing(t *testing.T) {
 	for _, damage := range []string{"bit", "unreadable"} {
 		c := newControllers(t, 1, 1, 1, false)

@@ -13,8 +13,8 @@ import (
 )
 
 // Open reads what a node knew: its newest snapshot, its quorum-state and its log, which is
-// recovered and synced. done gets a node that waits for Start. A corrupt quorum-state is an error:
-// a voter must not guess what it voted. For a corrupt log or snapshot, see discard.go.
+// recovered and synced. done gets a node that waits for Start. For a corrupt quorum-state, log or
+// snapshot, see discard.go.
 func Open(e *env.Env, cfg Config, peers *wire.Peers, l Listener, done func(*Node, error)) {
 	lanes := newLanes(e, cfg.ClusterID, peers)
 	lanes.fetches.SetOptions(wire.LaneOptions{Patience: cfg.FetchPatience, IsPrompt: true})
@@ -58,6 +58,7 @@ type opening struct {
 
 	log                      *storage.Log // nil unless it is open
 	corruption               error        // of the snapshot, or a gap after it
+	badElection              error        // of the content of quorum-state
 	hasRetried, hasDiscarded bool
 }
 
@@ -155,6 +156,9 @@ func (o *opening) readElection() {
 			o.fileVersion = quorumStateVersion(b)
 			o.election = afterVoterChange(o.election, StaticVoters(b), o.cfg)
 		}
+		if o.badElection = nil; errors.Is(err, ErrQuorumState) {
+			o.badElection, err = err, nil
+		}
 		o.check(o.readCommitted)(withVotesAdvice(err))
 	})
 }
@@ -172,6 +176,10 @@ func (o *opening) firstMemory() memory {
 }
 
 func (o *opening) openLog() {
+	if o.badElection != nil {
+		o.check(o.openLog)(o.forgetElection())
+		return
+	}
 	if o.corruption != nil {
 		o.reject(o.corruption)
 		return

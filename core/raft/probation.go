@@ -20,7 +20,7 @@ type memory int8
 
 const (
 	remembers memory = iota // quorum-state has its votes, and the log all that it acknowledged
-	forgotten               // there was no quorum-state: perhaps there was one on another disk
+	forgotten               // there was no valid quorum-state: perhaps there was one on another disk
 	formatted               // the same, but an operator says that nothing was here before
 	joining                 // the same, but an operator says that the cluster exists already
 )

@@ -120,7 +120,8 @@ func (d *fileDamage) damage() {
 		return
 	}
 	dir := harm.Dir(d.node.ID, path.Dir(d.file.path)+"/")
-	d.check.MayStop = d.file.path == storage.MetaPropertiesFile || path.Base(name) == "quorum-state"
+	d.check.MayStop = d.file.path == storage.MetaPropertiesFile ||
+		path.Base(name) == "quorum-state" && damage == schedule.Unreadable
 	switch disk, name := d.file.disk, d.file.path; damage {
 	case schedule.RemovedFile:
 		disk.Lose(name)

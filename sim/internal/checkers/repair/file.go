@@ -44,7 +44,9 @@ func (f *File) ExpectReport(damage string, was []byte) {
 	isValid := path.Dir(f.Path) == "." &&
 		(isOther || !bytes.Contains(content, []byte("\n#checksum 0 ")))
 	// The metadata log does not use its epoch checkpoint, nor the offsets in a snapshot's batches.
-	isIgnored := f.Path == raft.MetadataDir+"/leader-epoch-checkpoint" ||
+	// The checksum of quorum-state covers only the election state.
+	isIgnored := path.Base(f.Path) == "quorum-state" && damage == schedule.FlippedBit ||
+		f.Path == raft.MetadataDir+"/leader-epoch-checkpoint" ||
 		path.Ext(f.Path) == ".checkpoint" && damage == schedule.FlippedBit
 	skipsChecks := func(a buggify.Armed) bool {
 		return a.Site == buggify.DistrustClean || a.Site == buggify.DistrustEpochs
