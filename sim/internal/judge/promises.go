@@ -83,7 +83,9 @@ func Promises() []Promise {
 			Limits: "Consumers get the records of the last 30 s from the page cache unchecked, " +
 				"unless `log.fetch.verify.enable` is true. Recovery truncates a replica " +
 				"at corruption that looks like a torn write above the recovery point, or whose " +
-				"offsets or leader epochs no checkpoint has yet.",
+				"offsets or leader epochs no checkpoint has yet. A single replica that rebuilds " +
+				"its producer state from corrupt batches may append a retry twice, or return " +
+				"aborted records.",
 		},
 		{
 			ID: "P9", With: "any, after all faults or where no fault has an effect",
