@@ -118,7 +118,9 @@ func Promises() []Promise {
 			Limits: "An election passes over a disk under Apache Kafka's rule " +
 				"(`kafka-election`), after unclean.recovery.timeout.ms (`replica-absent`), " +
 				"or if no disk shows which of two logs was committed (`logs-diverged`). A " +
-				"backup may have records that its source lost (`backup-source-lost`).",
+				"backup may have records that its source lost (`backup-source-lost`). " +
+				"Copies of truncated records end at `log.truncated.max.bytes`, and are deleted " +
+				"with their replica.",
 		},
 		{
 			ID: "P13", With: "tiered storage",
