@@ -61,8 +61,8 @@ func NewWriter(e *env.Env, n Needs) *Writer {
 	}
 }
 
-// A letter outlasts any outage. It fails only if the settings forbid it, or if its topic has rejected
-// it so often and for so long.
+// A letter outlasts any outage. It fails only if the settings forbid it, or if its topic has
+// rejected it so often and for so long.
 const (
 	leastTries    = 5
 	leastPatience = 30 * time.Second

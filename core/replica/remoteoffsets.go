@@ -89,8 +89,8 @@ func (s *latestSearch) compareWithDisk(bound int64) {
 	})
 }
 
-// bisect finds the largest timestamp, which lies in [low, high]. The first probe finds it unless the
-// record with a segment's largest timestamp is deleted.
+// bisect finds the largest timestamp, which lies in [low, high]. The first probe finds it unless
+// the record with a segment's largest timestamp is deleted.
 func (s *latestSearch) bisect(low, high, probe int64) {
 	onProbe := func(offset, timestamp int64, epoch int32, err error) {
 		if offset >= 0 {

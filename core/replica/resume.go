@@ -20,9 +20,9 @@ func (p *Partition) IsResuming() bool { return p.role == Resuming && !p.m.stoppe
 // mayLackRemoteRecords reports whether a replica has to resume after this election.
 //
 // A leader copies only committed records that it has fsynced. So a clean election needs no
-// comparison. A sole replica is elected uncleanly after a crash; if its log is complete, it waits only
-// for the remote segments' metadata, not for the store. An empty log is compared in any case: without
-// eligible leader replicas, the last member of the ISR stays in it with a new disk.
+// comparison. A sole replica is elected uncleanly after a crash; if its log is complete, it waits
+// only for the remote segments' metadata, not for the store. An empty log is compared in any case:
+// without eligible leader replicas, the last member of the ISR stays in it with a new disk.
 func (p *Partition) mayLackRemoteRecords(reg *metadata.Partition) bool {
 	keepsLeading := p.IsLeader() && reg.LeaderEpoch == p.leaderEpoch+1
 	if !p.log.Config().Tiered || reg.LeaderEpoch == 0 || len(reg.ISR) > 1 || keepsLeading {
