@@ -83,7 +83,9 @@ func Promises() []Promise {
 			Limits: "Consumers get the records of the last 30 s from the page cache unchecked, " +
 				"unless `log.fetch.verify.enable` is true. Recovery truncates a replica " +
 				"at corruption that looks like a torn write above the recovery point, or whose " +
-				"offsets or leader epochs no checkpoint has yet.",
+				"offsets or leader epochs no checkpoint has yet. A single replica that rebuilds " +
+				"its producer state from corrupt batches may append a retry twice, or return " +
+				"aborted records.",
 		},
 		{
 			ID: "P9", With: "any, after all faults or where no fault has an effect",
@@ -105,8 +107,7 @@ func Promises() []Promise {
 				"record has one dead letter",
 			Limits: "A deposed leader may deliver a record again (`leader-deposed`). A lost " +
 				"response uses up a delivery (`fetch-unanswered`). A new leader may repeat " +
-				"a dead letter (`letter-repeated`), and a leader drops one after trying " +
-				"for 30 s (`letters-lost`).",
+				"a dead letter (`letter-repeated`).",
 		},
 		{
 			ID: "P12", With: "unclean.recovery.rule=most-complete, the default",
@@ -117,7 +118,9 @@ func Promises() []Promise {
 			Limits: "An election passes over a disk under Apache Kafka's rule " +
 				"(`kafka-election`), after unclean.recovery.timeout.ms (`replica-absent`), " +
 				"or if no disk shows which of two logs was committed (`logs-diverged`). A " +
-				"backup may have records that its source lost (`backup-source-lost`).",
+				"backup may have records that its source lost (`backup-source-lost`). " +
+				"Copies of truncated records end at `log.truncated.max.bytes`, and are deleted " +
+				"with their replica.",
 		},
 		{
 			ID: "P13", With: "tiered storage",
@@ -131,15 +134,16 @@ func Promises() []Promise {
 				"(`tier-disabled`). Objects of a topic that `lockstepd recover` lost stay " +
 				"(`quorum-recovered`), and so may a late upload (`uploader-stopped`). " +
 				"A new leader may reuse remote offsets if " +
-				"`remote.log.resume.timeout.ms` is set, or if it is the only replica and " +
-				"has lost just a part of its log.",
+				"`remote.log.resume.timeout.ms` is set, or if it has lost just a part of " +
+				"its log and the controller knows of no unclean shutdown.",
 		},
 		{
 			ID: "P14", With: "three replicas and voters, min.insync.replicas=2",
 			Holds: "whatever happens by accident to the files or the wall clock of one node, " +
 				"clients get right answers and the other nodes keep their records; the node " +
 				"logs what it found and heals itself, or stops and names the file with its " +
-				"identity or its votes. A single replica rebuilds a corrupt derived file, and " +
+				"identity, or the unreadable one with its votes. " +
+				"A single replica rebuilds a corrupt derived file, and " +
 				"reports a hole",
 			Limits: "The limits of P8 apply. A node cannot notice a change of a file that no " +
 				"manifest describes: it was changing, empty or seconds old at a crash, or Apache " +
