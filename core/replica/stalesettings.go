@@ -112,10 +112,11 @@ func (p *Partition) DeleteOldSegments(done func()) {
 	log.DeleteOldSegmentsBelow(log.LogStartOffset(), then)
 }
 
-// ExpireRemote moves a leader's log start past remote segments that retention does not keep, and
-// calls moved if it did so after a wait. Neither happens if the settings or the leader change first.
-func (p *Partition) ExpireRemote(upTo int64, moved func()) {
-	epoch := p.leaderEpoch
+// ExpireRemote moves a leader's log start past remote segments that retention does not keep.
+// expired returns their end. It runs again after a wait, because the clock may have been corrected.
+// moved runs after such a wait, unless the settings or the leader have changed.
+func (p *Partition) ExpireRemote(expired func() int64, moved func()) {
+	epoch, upTo := p.leaderEpoch, expired()
 	switch {
 	case upTo <= p.log.LogStartOffset():
 	case !p.confirmsRetention():
@@ -123,7 +124,7 @@ func (p *Partition) ExpireRemote(upTo int64, moved func()) {
 	default:
 		p.whenSettingsHold(expiresRemote, func() {
 			if p.IsLeader() && p.leaderEpoch == epoch {
-				p.AdvanceLogStart(upTo)
+				p.AdvanceLogStart(min(upTo, expired()))
 				moved()
 			}
 		})

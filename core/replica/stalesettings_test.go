@@ -165,7 +165,7 @@ func TestRetentionDeletesOnlyWhatWasDueWhileItsSettingHeld(t *testing.T) {
 func TestRemoteRetentionWaitsForABarrier(t *testing.T) {
 	for want, isStale := range map[int64]bool{5: false, 0: true} {
 		s, hasMoved := newTieredScene(t), false
-		s.do(func(p *Partition) { p.ExpireRemote(5, func() { hasMoved = true }) })
+		s.do(func(p *Partition) { p.ExpireRemote(func() int64 { return 5 }, func() { hasMoved = true }) })
 		s.respond()
 		if s.expectStart(0); isStale {
 			s.setShort(false)
@@ -192,5 +192,16 @@ func TestCompactionWaitsForABarrier(t *testing.T) {
 		if isCleaned := n.count(event.CleaningBegan) > 0; isCleaned == isStale {
 			t.Errorf("stale %v: compacted %v", isStale, isCleaned)
 		}
+	}
+}
+
+func TestRemoteRetentionDecidesAgainAfterItsBarrier(t *testing.T) {
+	for later, want := range map[int64]int64{2: 2, 8: 5} {
+		s, expired := newTieredScene(t), int64(5)
+		s.do(func(p *Partition) { p.ExpireRemote(func() int64 { return expired }, func() {}) })
+		s.respond()
+		expired = later
+		s.catchUp()
+		s.expectStart(want)
 	}
 }

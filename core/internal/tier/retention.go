@@ -8,11 +8,13 @@ import (
 
 // applyRetention moves the leader's log start past the remote segments that retention.ms or
 // retention.bytes do not keep. The log applies retention itself once its start is on disk.
-func (t *partition) applyRetention() {
-	log, v := t.log(), t.view()
+func (t *partition) applyRetention() { t.replica.ExpireRemote(t.expiredUpTo, t.runTasks) }
+
+func (t *partition) expiredUpTo() int64 {
+	log, v := t.log(), t.currentView()
 	cfg, start := log.Config(), log.LogStartOffset()
-	if start >= log.LocalStartOffset() {
-		return
+	if v == nil || start >= log.LocalStartOffset() {
+		return start
 	}
 	var sizes sizeIndex
 	if cfg.RetentionBytes >= 0 {
@@ -27,7 +29,7 @@ func (t *partition) applyRetention() {
 		}
 		start = max(start, s.end)
 	}
-	t.replica.ExpireRemote(start, t.runTasks)
+	return start
 }
 
 // piece is a range of committed offsets whose size is known.
