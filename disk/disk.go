@@ -24,6 +24,12 @@ var (
 	// durable is unknown from then on, so nothing may be retried.
 	ErrPoisoned = errors.New("disk: file unusable after a failed fsync")
 	ErrClosed   = errors.New("disk: file closed")
+	// ErrRemoved means that another process has removed or replaced an open file, while the root of
+	// the disk is in place.
+	ErrRemoved = errors.New("disk: file removed while in use")
+	// ErrUnlinked comes with ErrRemoved from a write, Sync or Truncate that has taken effect
+	// nevertheless. The file can be read until it is closed.
+	ErrUnlinked = errors.New("disk: changed a file that has no name")
 )
 
 // Disk is one log directory's file system.

@@ -138,6 +138,14 @@ func (m *Manager) onFailure(dir *storage.LogDir, err error) {
 	}
 }
 
+// onGivenUp takes one replica offline, whose files were removed. The controller learns it as the
+// loss of its directory.
+func (m *Manager) onGivenUp(l *storage.Log) {
+	if p := m.byID.get(l.Partition()); p != nil {
+		p.onOffline()
+	}
+}
+
 // FailLogDir takes a directory offline that failed for another part of the broker.
 func (m *Manager) FailLogDir(dir *storage.LogDir, err error) { dir.Report(err) }
 

@@ -194,6 +194,7 @@ func NewManager(e *env.Env, cfg Config, logs *storage.Manager, peers *wire.Peers
 	m.barriers.m = m
 	m.onWoken = m.flushWoken
 	logs.OnDirFailure(m.onFailure)
+	logs.OnGivenUp(m.onGivenUp)
 	for _, d := range logs.Dirs() {
 		d.OnSpaceChange(func() { m.onSpaceChange(d) })
 	}

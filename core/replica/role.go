@@ -16,7 +16,7 @@ const (
 	Follower             // see follower.go
 	Resuming             // the replica is elected, and waits for tiered storage; see resume.go
 	Leader               // see leader.go
-	Offline              // the log directory has failed; only a restart ends that
+	Offline              // its log or the log directory has failed; only a restart ends that
 	Removed              // the broker no longer hosts the replica, but callbacks may still come
 )
 

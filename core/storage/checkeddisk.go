@@ -1,6 +1,10 @@
 package storage
 
-import "github.com/lockstep/lockstep/disk"
+import (
+	"errors"
+
+	"github.com/lockstep/lockstep/disk"
+)
 
 // checkedDisk wraps each error of a disk in a DiskError. Logs and log directories reach their disk
 // only through it. It also keeps the journal from replaying into a file that has changed.
@@ -8,6 +12,8 @@ type checkedDisk struct {
 	disk.Disk
 	dir   *LogDir     // nil for a log that no Manager has opened
 	spare []*fileCall // at most mostSpareCalls
+
+	relinker *relinker // nil: the disk is not a log's
 }
 
 // mostSpareCalls covers a write, an fsync and two reads at a time without an allocation.
@@ -85,7 +91,7 @@ func (f *checkedFile) ReadUncached(p []byte, pos int64, done func(n int, err err
 
 // WriteAt implements disk.File.
 func (f *checkedFile) WriteAt(bufs [][]byte, pos int64, done func(error)) {
-	f.File.WriteAt(bufs, pos, f.disk.begin("write", done).onDone)
+	f.File.WriteAt(bufs, pos, f.begin("write", done).onDone)
 }
 
 // WriteAndSync implements disk.SyncWriter.
@@ -94,7 +100,7 @@ func (f *checkedFile) WriteAndSync(bufs [][]byte, pos int64, done func(error)) {
 }
 
 // Sync implements disk.File.
-func (f *checkedFile) Sync(done func(error)) { f.File.Sync(f.disk.begin("fsync", done).onDone) }
+func (f *checkedFile) Sync(done func(error)) { f.File.Sync(f.begin("fsync", done).onDone) }
 
 // Truncate implements disk.File.
 func (f *checkedFile) Truncate(size int64, done func(error)) {
@@ -103,13 +109,21 @@ func (f *checkedFile) Truncate(size int64, done func(error)) {
 		name = f.journaled.name
 	}
 	f.disk.release(name, done, func() {
-		f.File.Truncate(size, f.disk.begin("truncate", done).onDone)
+		f.File.Truncate(size, f.begin("truncate", done).onDone)
 	})
+}
+
+// begin begins a call that changes the file.
+func (f *checkedFile) begin(op string, done func(error)) *fileCall {
+	c := f.disk.begin(op, done)
+	c.file = f
+	return c
 }
 
 // fileCall is a call under way. It is used again, so that produce and fetch allocate no closure.
 type fileCall struct {
 	disk     *checkedDisk
+	file     *checkedFile // that the call changes, or nil
 	op       string
 	done     func(error)
 	readDone func(int, error)
@@ -136,7 +150,10 @@ func (d *checkedDisk) beginRead(done func(int, error)) *fileCall {
 }
 
 func (c *fileCall) end(err error) {
-	done := c.done
+	done, f, r := c.done, c.file, c.disk.relinker
+	if err != nil && r != nil && errors.Is(err, disk.ErrUnlinked) && r.onUnlinked(f) {
+		err = nil
+	}
 	done(c.release(err))
 }
 
@@ -148,7 +165,7 @@ func (c *fileCall) endRead(n int, err error) {
 // release frees the call for the next one, and returns its error.
 func (c *fileCall) release(err error) error {
 	d := c.disk
-	if c.done, c.readDone = nil, nil; len(d.spare) < mostSpareCalls {
+	if c.done, c.readDone, c.file = nil, nil, nil; len(d.spare) < mostSpareCalls {
 		d.spare = append(d.spare, c)
 	}
 	return d.wrap(c.op, err)

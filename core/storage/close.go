@@ -111,9 +111,9 @@ func (l *Log) Delete(done func(error)) {
 			l.rewriter.stop,
 			l.retention.freeing.await,
 			func(next func(error)) { l.closeFiles(); l.setPatient(true); next(nil) },
-			func(next func(error)) { l.env.Disk.Rename(l.dir, gone, next) },
+			func(next func(error)) { renameFile(l.env.Disk, l.dir, gone, next) },
 			func(next func(error)) { l.env.Disk.SyncDir(path.Dir(l.dir), next) },
-			func(next func(error)) { l.env.Disk.Remove(gone, next) })
+			func(next func(error)) { removeFile(l.env.Disk, gone, next) })
 	}, done)
 }
 

@@ -16,6 +16,7 @@ import (
 //     repaired. PatientDisk has already waited for space and for file descriptors.
 //  3. Any other error goes to Log.fail, which stops the log, or to LogDir.onError if no open log is
 //     concerned. An error that says nothing about a disk ends there; see blamesDir.
+//     So does the removal of a log's files by another process; see unlinked.go.
 //  4. LogDir.Report tells the Manager's owner, which calls Manager.Fail or ends the process. The
 //     metadata log has no LogDir, and its owner listens to Log.OnFailure.
 //
@@ -73,6 +74,9 @@ func (l *Log) fail(what string, err error) {
 		l.onFailure = nil
 	}
 	l.stop(what, err)
+	if d := l.home; isRemoval(err) && d != nil && d.giveUp != nil && d.giveUp(l) {
+		return
+	}
 	l.home.onError(l.failure)
 }
 

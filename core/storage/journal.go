@@ -66,14 +66,20 @@ func (l *Log) journaledFile(g *segment) *journaledFile {
 	return f.journaled
 }
 
-// Sync skips a segment that its log has fsynced. An operator may have removed that file, and a real
-// disk then fails the call.
+// Sync skips a segment that its log has fsynced. The removal of the file is the log's concern, and
+// must not fail the journal.
 func (f *journaledFile) Sync(done func(error)) {
 	if f.seg.writes == f.seg.syncedWrites {
 		done(nil)
 		return
 	}
-	f.checkedFile.Sync(done)
+	f.checkedFile.Sync(func(err error) {
+		if isRemoval(err) {
+			f.disk.relinker.log.fail("sync", err)
+			err = nil
+		}
+		done(err)
+	})
 }
 
 // journal gives finished writes to the journal, unless they need the log's own fsync. All before

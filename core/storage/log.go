@@ -86,6 +86,7 @@ type Log struct {
 	tier       tiering
 	corruption corruption
 	inspector  inspector
+	relinker   relinker
 	manifest   manifestWriter
 	fresh      freshness
 	unsendable *segment // the latest from which a connection could not send; see needsCopy
@@ -123,9 +124,10 @@ func newLog(e *env.Env, o *OpenOptions) *Log {
 		l.patient = p.view(useOfRecords(o), l.isCut)
 		own.Disk = l.patient
 	}
-	own.Disk, l.env = &checkedDisk{Disk: own.Disk, dir: o.home}, &own
+	own.Disk, l.env = &checkedDisk{Disk: own.Disk, dir: o.home, relinker: &l.relinker}, &own
 	l.pipeline.init(l)
 	l.commit.init(l)
+	l.relinker.log = l
 	l.upkeep.log, l.retention.log, l.inspector.log, l.manifest.log = l, l, l, l
 	l.fresh.age = time.Duration(e.Buggify.Threshold("storage/fresh-seconds", freshSeconds)) * time.Second
 	return l

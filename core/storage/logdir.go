@@ -30,7 +30,9 @@ type LogDir struct {
 	lookups   loadQueue
 	reported  error                // the first error that Report got
 	onFailure func(*LogDir, error) // see Manager.OnDirFailure; nil while OpenManager runs
-	journal   *journal.Journal     // nil until a log needs it
+	giveUp    func(*Log) bool      // see Manager.OnGivenUp; may be nil
+	givenUp   []event.Partition
+	journal   *journal.Journal // nil until a log needs it
 	// journalSerial is the journal's LeastSerial after the start's replay.
 	journalSerial int64
 	noSpace       error // a noSpaceError

@@ -96,7 +96,10 @@ func (m *Manager) HasLost(p event.Partition, topicID [16]byte) bool {
 	if d := m.StrayDir(p, topicID); d != nil && !d.IsOnline() {
 		return true
 	}
-	return slices.ContainsFunc(m.dirs, func(d *LogDir) bool { id, had := d.lost[p]; return had && id == topicID })
+	return slices.ContainsFunc(m.dirs, func(d *LogDir) bool {
+		id, had := d.lost[p]
+		return had && id == topicID || slices.Contains(d.givenUp, p)
+	})
 }
 
 // Fail takes a directory offline: what its files hold is unknown from here. Its logs fail, and are forgotten.

@@ -154,7 +154,7 @@ func (s *scrubber) enterLog(from event.Partition, offset int64) {
 		offset = 0
 	}
 	s.mark.partition, s.mark.offset, s.upTo = s.log.partition, offset, s.log.highWatermark
-	s.log.restoreUnlinked()
+	s.log.relinker.restore()
 	s.pause(scrubSeekBytes)
 }
 

@@ -1,29 +1,137 @@
 package storage
 
-import "slices"
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"time"
 
-// restoreUnlinked looks for segments whose files were removed under the running broker. Their open
-// descriptors still read all batches, so it writes the first of them again from there.
-func (l *Log) restoreUnlinked() {
+	"github.com/lockstep/lockstep/disk"
+)
+
+// relinkDelay is the pause between two attempts to restore a segment that a write has missed.
+const relinkDelay = 100 * time.Millisecond
+
+// relinker restores the segments whose files were removed under the running broker. Their open
+// descriptors still read all batches, so it writes them again from there. Work that needs a
+// removed file before that ends the log alone: see Manager.giveUp.
+type relinker struct {
+	log     *Log
+	noticed []*segment // the disk has reported that they have no name
+	isArmed bool       // the next attempt has its timer
+}
+
+// onUnlinked takes a file whose change has succeeded without a name. It reports whether that is a
+// segment's, which the relinker then restores.
+func (r *relinker) onUnlinked(f disk.File) bool {
+	l := r.log
+	all := slices.Concat(l.segments.all(), l.retention.leaving, l.segments.dropped)
+	at := slices.IndexFunc(all, func(g *segment) bool { return g.file == f })
+	if at < 0 {
+		return false
+	}
+	if !slices.Contains(r.noticed, all[at]) {
+		r.noticed = append(r.noticed, all[at])
+	}
+	r.insist(0)
+	return true
+}
+
+// insist tries after a delay, and again until the noticed segments have left the log.
+func (r *relinker) insist(delay time.Duration) {
+	if r.isArmed {
+		return
+	}
+	r.isArmed = true
+	r.log.env.Loop.AfterFunc(delay, func() {
+		r.isArmed = false
+		r.noticed = slices.DeleteFunc(r.noticed, func(g *segment) bool { return g.removed })
+		if len(r.noticed) > 0 && r.log.down() == nil {
+			r.restore()
+			r.insist(relinkDelay)
+		}
+	})
+}
+
+// restore looks for segments without a file, and writes one after the other again.
+func (r *relinker) restore() {
+	l := r.log
 	j, layout := newJob(l, nil, steadyLog), l.layout
 	isQuiet := func() bool { return !j.isStale() && !l.IsRewriting() && l.layout == layout }
 	named := slices.DeleteFunc(l.segments.all(), func(g *segment) bool {
-		return !g.named || g.size == 0 || len(g.corrupt) > 0
+		return !g.named && !slices.Contains(r.noticed, g) || g.size == 0 || len(g.corrupt) > 0
 	})
 	if !isQuiet() || len(named) == 0 {
 		return
 	}
 	l.env.Disk.List(l.dir, func(names []string, err error) {
-		for _, g := range named {
+		hasNoDir := errors.Is(err, disk.ErrNotExist)
+		at := slices.IndexFunc(named, func(g *segment) bool {
 			_, found := slices.BinarySearch(names, fileName(g.base, logSuffix))
-			if err == nil && !found && !g.removed && isQuiet() && !l.isFull() {
-				l.reportFile(l.pathOf(g.base, logSuffix), errMissing)
-				newRepair(l, g, nil).run(func(err error) {
-					if err == nil {
-						l.restoreUnlinked()
-					}
-				})
-			}
+			return !g.removed && (!found || slices.Contains(r.noticed, g))
+		})
+		switch {
+		case !isQuiet() || l.isFull():
+		case hasNoDir && l.home != nil: // the metadata log's directory had the node's votes too
+			r.restoreDir()
+		case hasNoDir:
+			l.fail("restore", err)
+		case err == nil && at >= 0:
+			l.reportFile(l.pathOf(named[at].base, logSuffix), errMissing)
+			newRepair(l, named[at], nil).run(r.proceed)
 		}
 	})
+}
+
+func (r *relinker) proceed(err error) {
+	if err == nil {
+		r.restore()
+	}
+}
+
+// restoreDir makes the log's directory again, with the files that no repair of a segment writes.
+func (r *relinker) restoreDir() {
+	l, d := r.log, r.log.env.Disk
+	l.reportFile(l.dir, errMissing)
+	w := beginRewrite(l)
+	writeID := func(next func(error)) {
+		WriteFileAtomic(d, l.path(partitionMetadataFile), marshalPartitionMetadata(l.topicID), next)
+	}
+	steps(func(err error) { w.end("restore", err); r.proceed(err) },
+		func(next func(error)) { d.Mkdir(l.dir, next) },
+		writeID,
+		func(next func(error)) { l.queueEpochs(); d.SyncDir(path.Dir(l.dir), next) })
+}
+
+// isRemoval reports whether an error means that another process has removed a file of a log, or
+// its directory. A log directory that was removed as a whole gives another error.
+func isRemoval(err error) bool {
+	_, isDisk := errors.AsType[*DiskError](err)
+	return isDisk && (errors.Is(err, disk.ErrNotExist) || errors.Is(err, disk.ErrRemoved))
+}
+
+// OnGivenUp calls f when a log has stopped because its files were removed. Its log directory stays
+// online, and the partition gets no log there until the next start.
+func (m *Manager) OnGivenUp(f func(*Log)) {
+	for _, d := range m.dirs {
+		d.giveUp = func(l *Log) bool {
+			if m.Get(l.partition) != l || l.moving {
+				return false
+			}
+			m.giveUp(l)
+			f(l)
+			return true
+		}
+	}
+}
+
+// giveUp forgets a log that has stopped. The next start recovers it from its checkpoints.
+func (m *Manager) giveUp(l *Log) {
+	l.reportFile(l.dir, fmt.Errorf("the replica is offline until the next start: %w", l.failure))
+	m.keepInCheckpoints(l.home, l.partition, l.saved())
+	m.logs.Delete(l)
+	l.home.unclosed++
+	l.home.givenUp = append(l.home.givenUp, l.partition)
+	l.recent.releaseAll()
 }

@@ -228,7 +228,7 @@ func (f *File) judgeSync(err error) error {
 	switch {
 	case f.poisoned:
 		return disk.ErrPoisoned
-	case err != nil:
+	case err != nil && !errors.Is(err, disk.ErrUnlinked):
 		f.poisoned = true
 		f.disk.poison(f.id)
 	}

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"time"
+
+	"github.com/lockstep/lockstep/disk"
 )
 
 // watchEvery is how often a file that is written to, and the log directory, are looked up by their names. What an
@@ -64,7 +66,7 @@ func (f *File) checkPlace(patient bool) error {
 	if name == "" || d.root.holds(name, f.id) {
 		return nil
 	}
-	return d.vanished(name)
+	return d.vanished(name, disk.ErrUnlinked)
 }
 
 // checkRoot fails, from then on for every call, if the log directory is not where it was.
@@ -77,9 +79,18 @@ func (d *Disk) checkRoot() error {
 }
 
 // vanished is the error of a file that is not where it should be: its own, or that of the whole log directory.
-func (d *Disk) vanished(name string) error {
+func (d *Disk) vanished(name string, also ...error) error {
 	if err := d.checkRoot(); err != nil {
 		return err
 	}
-	return fmt.Errorf("osdisk: %s %w", filepath.Join(d.root.path, name), ErrGone)
+	err := fmt.Errorf("osdisk: %s %w", filepath.Join(d.root.path, name), ErrGone)
+	return removedError{err, append(also, err, disk.ErrRemoved)}
 }
+
+// removedError has the text of one error, and wraps several.
+type removedError struct {
+	error
+	causes []error
+}
+
+func (e removedError) Unwrap() []error { return e.causes }

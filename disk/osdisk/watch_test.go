@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/lockstep/lockstep/disk"
@@ -63,6 +64,9 @@ func TestChangeOfAFileWhoseDirectoryIsGoneFails(t *testing.T) {
 			f.change(p, func(err error) {
 				if !errors.Is(err, ErrGone) || errors.Is(err, disk.ErrNotExist) {
 					t.Errorf("got %v, want %v", err, ErrGone)
+				}
+				if errors.Is(err, disk.ErrUnlinked) != strings.HasPrefix(name, "folder") {
+					t.Errorf("%v: only a file in an intact log directory can be restored", err)
 				}
 			})
 		})

@@ -7,16 +7,24 @@ import (
 )
 
 // Lose deletes a file or a directory durably, as a repair of the file system does. Open handles
-// keep the file. It reports whether there was one.
+// keep the file, and report disk.ErrUnlinked after each change. It reports whether there was one.
 func (d *Disk) Lose(name string) bool {
 	p, err := d.locateExisting(name)
 	if err != nil {
 		return false
 	}
+	p.node().markLost()
 	d.record(move{node: p.node(), from: p})
 	d.history.renamed(name)
 	d.journal.settlePrefix(len(d.journal.moves))
 	return true
+}
+
+func (n *inode) markLost() {
+	n.isLost = true
+	for _, child := range n.entries { // order: each alone
+		child.markLost()
+	}
 }
 
 // Put gives the disk a durable file with these bytes, and the directories above it. A name that

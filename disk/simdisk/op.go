@@ -145,6 +145,9 @@ func (o *op) apply(fault error) {
 	default:
 		o.err = o.applyToTree()
 	}
+	if o.err == nil && o.file != nil && o.kind != OpRead && o.file.node.isLost {
+		o.err = fmt.Errorf("simdisk: %s: %w: %w", o.target(), disk.ErrRemoved, disk.ErrUnlinked)
+	}
 }
 
 func (o *op) applyToTree() (err error) {

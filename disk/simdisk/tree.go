@@ -15,6 +15,7 @@ type inode struct {
 	content
 	opens    int  // handles of the living incarnation
 	linked   bool // a name leads to it
+	isLost   bool // Lose has taken its name
 	ended    bool // nor will one after a power loss
 	poisoned bool
 	onRead   func() // see WatchReads

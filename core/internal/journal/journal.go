@@ -237,10 +237,11 @@ func (j *Journal) finish(entries []entry) {
 	}
 }
 
-// onError closes the journal if the disk lacks space, or if a rename misses its file. The members
+// onError closes the journal if the disk lacks space, or if its file was removed. The members
 // then get their own fsyncs.
 func (j *Journal) onError(err error) {
-	mayClose := errors.Is(err, disk.ErrNoSpace) || errors.Is(err, disk.ErrNotExist)
+	mayClose := errors.Is(err, disk.ErrNoSpace) || errors.Is(err, disk.ErrNotExist) ||
+		errors.Is(err, disk.ErrRemoved)
 	if !mayClose || j.state == failed {
 		j.fail(err)
 		return

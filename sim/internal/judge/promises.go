@@ -143,8 +143,7 @@ func Promises() []Promise {
 				"reports a hole",
 			Limits: "The limits of P8 apply. A node cannot notice a change of a file that no " +
 				"manifest describes: it was changing, empty or seconds old at a crash, or Apache " +
-				"Kafka or an older release wrote it. A node whose active segment is removed " +
-				"while it appends stops, and heals at its next start. A clock error of up to twice " +
+				"Kafka or an older release wrote it. A clock error of up to twice " +
 				"`clock.max.skew.ms` takes effect.",
 		},
 		{

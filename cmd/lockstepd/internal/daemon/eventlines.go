@@ -97,7 +97,7 @@ var eventLines = [event.NumKinds]eventLine{
 		"became leader of %s in epoch %d, which starts at offset %d", partition, epoch, offset),
 	event.BecameFollower: {logger: loggerStateChange, level: levelDebug, text: becameFollower},
 	event.ReplicaOffline: says(loggerStateChange, levelDebug,
-		"the replica of %s is offline: a log directory failed", partition),
+		"the replica of %s is offline: its log or a log directory failed", partition),
 	event.BrokerImpaired: {logger: loggerStateChange, level: levelWarn, text: brokerImpaired},
 	event.Diverged: says(loggerStateChange, levelDebug,
 		"%s diverged from the log of its leader, broker %d, where epoch %d ends at offset %d",
