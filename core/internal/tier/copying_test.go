@@ -199,11 +199,14 @@ func TestAbandonedCopyLeavesNoObjectEvenIfItsUploadLandsLate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := filled(t, 1)
+			r.m.prober.Stop() // a claim would hang too
 			late := r.bucket.Inject(simstore.Fault{
 				Kind: simstore.LandLate, Ops: simstore.OpPut, Delay: timeout,
 			})
 			r.produce(10)
 			r.Until("the upload has begun", func() bool { return late.Effects() > 0 })
+			late.Heal()
+			r.m.probe()
 			abandon(r)
 			r.Run(3 * r.m.grace())
 			r.expect(0, 10, 0)
@@ -291,16 +294,36 @@ func TestStoreGetsItsMarkerBackOnlyIfItHasASegment(t *testing.T) {
 	}
 }
 
-func TestEmptyStoreGetsNoMarkerEvenAfterAllSegmentsAreDeleted(t *testing.T) {
-	r := filled(t, 1)
-	r.deleteRecords(10)
-	r.Run(3 * r.m.grace())
-	r.bucket.RemoveObject(r.markerKey())
-	r.restart()
-	r.produce(10)
-	if r.settle(); r.bucket.Len() > 0 || !r.m.Measure().StoreFailing {
-		t.Errorf("the store has %v", r.bucket.Keys(""))
+func TestEmptyStoreGetsItsMarkerBackAfterAllSegmentsAreDeleted(t *testing.T) {
+	for _, pause := range []time.Duration{0, time.Minute} { // before and after the second deletion
+		r := filled(t, 1, func(r *rig) { r.cfg.RequestTimeout = 10 * interval })
+		r.deleteRecords(10)
+		r.Until("it is deleted", func() bool { return len(r.logKeys()) == 0 })
+		r.Run(interval + pause)
+		for _, key := range r.bucket.Keys("") {
+			r.bucket.RemoveObject(key)
+		}
+		r.produce(10)
+		r.settle()
+		r.expect(10, 20, 10)
+		r.expectEvents(event.RemoteStoreUnmarked, 0, "")
 	}
+}
+
+func TestUnfinishedDeletionContinuesWithoutTheMarkerOnlyInTheRightStore(t *testing.T) {
+	r := filled(t, 1)
+	denied := r.bucket.Inject(simstore.Fault{Kind: simstore.Reject, Ops: simstore.OpDelete})
+	r.deleteRecords(10)
+	r.settle()
+	mount := r.bucket.Unmount(1)
+	denied.Heal()
+	if r.Run(time.Minute); r.segments != 1 || !r.m.Measure().StoreFailing {
+		t.Fatal("the deletion has ended in an empty mount point")
+	}
+	r.bucket.RemoveObject(r.markerKey())
+	mount()
+	r.Run(time.Minute)
+	r.expectOnlyMarker()
 }
 
 func TestNewLeaderCopiesNothingIntoAStoreThatLacksItsEarlierSegments(t *testing.T) {
@@ -318,6 +341,17 @@ func TestNewLeaderCopiesNothingIntoAStoreThatLacksItsEarlierSegments(t *testing.
 			t.Errorf("without %d of 2 segments: local start %d", removed, got)
 		}
 	}
+}
+
+func TestNewLeaderCopiesThoughTheOldestAndNewestRemoteSegmentsAreMissing(t *testing.T) {
+	r := filled(t, 12)
+	for _, key := range slices.Delete(r.logKeys(), 5, 7) {
+		r.bucket.RemoveObject(key)
+	}
+	r.restart()
+	r.produce(10)
+	r.settle()
+	r.expect(0, 130, 50, 60, 120)
 }
 
 func TestStopCancelsRequestsAndBeginsNoOthers(t *testing.T) {
@@ -342,6 +376,7 @@ func TestBacklogIsCopiedAndDeletedWithoutWaitingForTheNextTick(t *testing.T) {
 	if got := r.log().LocalStartOffset(); got != end {
 		t.Fatalf("local start %d", got)
 	}
+	r.awaitClaims()
 	r.deleteRecords(end)
 	r.Elect(topicID, 1)
 	r.settle()
@@ -379,7 +414,7 @@ func TestCopyContinuesAsSoonAsTheMetadataTopicHasALeaderAgain(t *testing.T) {
 		Kind: simstore.Slow, Ops: simstore.OpPut, Delay: interval / 2,
 	})
 	r.produce(10)
-	r.Until("the upload has begun", func() bool { return slow.Effects() > 0 })
+	r.Until("the upload has begun", func() bool { return slow.Effects() > 0 && r.isUploading() })
 	r.Elect(metadataID, metadata.NoLeader)
 	r.Run(10 * interval)
 	r.expect(0, 10, 0, 10)
