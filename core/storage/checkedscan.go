@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep/lockstep/disk"
 )
 
-// checkedScan is a scan that validates each batch with a SegmentCheck.
+// checkedScan is a batchScan that validates each batch with a SegmentCheck.
 type checkedScan struct {
 	file     disk.File
 	check    *SegmentCheck
@@ -53,8 +53,8 @@ func (l *Log) scanChecked(c checkedScan, done func(scanResult)) {
 	valid := scanResult{pos: c.pos, next: c.check.next}
 	beforeLast, isStopped := valid, false
 	var invalid error
-	s := scan{
-		env: l.env, file: c.file, pos: c.pos, end: c.end, crc: true,
+	s := batchScan{
+		env: l.env, file: c.file, pos: c.pos, end: c.end,
 		chunk: c.chunk, largest: l.largestBatch(),
 	}
 	s.visit = func(b record.Batch, pos int64) bool {

@@ -10,7 +10,6 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/disk"
 )
 
 // errUnreadable ends a cleaning after a read error. An inspection decides whether that was a sector
@@ -27,11 +26,10 @@ type cleaning struct {
 	cfg        *CleanerConfig
 	from, upTo int64 // see dirtyRange
 
-	limit removalLimit
-	keys  cleanMap
-	txns  *cleanTxns
-	buf   []byte
-	chunk int // bytes to read at a time
+	limit  removalLimit
+	keys   cleanMap
+	txns   *cleanTxns
+	buffer scanBuffer
 
 	audit     *audit    // nil: none
 	oversized oversized // the first batch that a sieve has skipped
@@ -42,11 +40,10 @@ type cleaning struct {
 func (d dirtyRange) clean(cfg *CleanerConfig, done func()) {
 	l := d.log
 	l.checkCleanable(d.upTo)
-	c := &cleaning{
-		rewrite: beginRewrite(l), cfg: cfg, from: d.from, upTo: d.upTo, chunk: cfg.IOBufferBytes,
-	}
+	c := &cleaning{rewrite: beginRewrite(l), cfg: cfg, from: d.from, upTo: d.upTo}
+	c.buffer.chunk = cfg.IOBufferBytes
 	if x := l.env.Buggify; x.Fires(buggify.CleanChunk) {
-		c.chunk = record.HeaderSize + x.Pick(buggify.CleanChunk, 500)
+		c.buffer.chunk = record.HeaderSize + x.Pick(buggify.CleanChunk, 500)
 	}
 	c.onEnd, c.limit = append(c.onEnd, done), l.removals.limit(l, c.nowMs)
 	c.audit = newAudit(c)
@@ -139,20 +136,15 @@ func (c *cleaning) group(all []*segment) (groups [][]*segment) {
 	return groups
 }
 
-// feed is a walk through a segment's file, chunk by chunk.
+// feed is what a cleaning does with the batches of a segment.
 type feed struct {
-	*cleaning
-	from     int64                     // begin with the batch that has this offset
-	take     func([]byte) (int, error) // looks, off the loop, at the batches that a chunk begins with: how many bytes they are
-	after    func(next func(error))    // follows on the loop; may be nil
-	enough   func() bool               // ends the walk; may be nil
-	file     disk.File
-	pos, end int64
-	headers  *SegmentCheck
-	done     func(error)
+	from   int64                     // begin with the batch that has this offset
+	take   func([]byte) (int, error) // see scan; it checks the CRCs
+	after  func(next func(error))    // follows on the loop; may be nil
+	enough func() bool               // see scan
 }
 
-// feed walks through a segment.
+// feed scans a segment.
 func (c *cleaning) feed(g *segment, f *feed, done func(error)) {
 	switch {
 	case g.removed: // by retention
@@ -162,113 +154,69 @@ func (c *cleaning) feed(g *segment, f *feed, done func(error)) {
 		done(nil)
 		return
 	}
-	f.cleaning, f.file, f.end = c, g.file, g.size
-	f.headers = c.log.checkOf(g, g.base)
-	f.file.Retain()
-	f.done = func(err error) {
-		f.file.Close()
+	s := c.scanOf(g, f)
+	s.file.Retain()
+	s.done = func(err error) {
+		s.file.Close()
 		if err == errUnreadable || errors.Is(err, ErrCorrupt) {
 			c.log.Suspect(g.base)
 		}
 		done(err)
 	}
 	if f.from <= g.base {
-		f.read()
+		s.read(nil)
 		return
 	}
 	c.log.withIndex(g, c.step(func(err error) {
-		if err != nil {
-			f.done(err)
-			return
+		if err == nil {
+			s.pos = g.index.lookup(f.from - g.base)
 		}
-		f.pos = g.index.lookup(f.from - g.base)
-		f.read()
+		s.read(err)
 	}))
 }
 
-func (f *feed) isEnough() bool { return f.pos >= f.end || f.enough != nil && f.enough() }
-
-func (f *feed) read() {
-	if f.isEnough() {
-		f.done(nil)
-		return
-	}
-	n := int(min(int64(f.chunk), f.end-f.pos))
-	if len(f.buf) < n {
-		f.buf = make([]byte, n)
-	}
-	want := f.buf[:n]
-	f.file.ReadAt(want, f.pos, func(n int, err error) {
+func (c *cleaning) scanOf(g *segment, f *feed) *scan {
+	s := &scan{file: g.file, end: g.size, buffer: &c.buffer, enough: f.enough}
+	headers := c.log.checkOf(g, g.base)
+	s.offload = func(work, done func()) { async.OffloadSlow(c.log.env.Loop, work, done) }
+	s.onRead = func(err error) error {
 		if isCorruption(err) {
 			err = errUnreadable
 		}
-		if err = f.check(err); err != nil {
-			f.done(err)
+		return c.check(err)
+	}
+	s.take = func(chunk []byte) (used int, err error) {
+		if used, err = f.take(chunk); err == nil {
+			err = checkHeaders(headers, chunk[:used], s.pos, s.end)
+		}
+		return used, err
+	}
+	s.use = func(_ []byte, err error, next func(error)) {
+		if err = c.check(err); err != nil || f.after == nil {
+			next(err)
 			return
 		}
-		f.offer(want[:n])
-	})
-}
-
-func (f *feed) offer(chunk []byte) {
-	var used int
-	var err error
-	work := func() {
-		if used, err = f.take(chunk); err == nil {
-			err = f.checkHeaders(chunk[:used])
-		}
+		f.after(c.step(next))
 	}
-	async.OffloadSlow(f.log.env.Loop, work, func() {
-		f.pos += int64(used)
-		if err = f.check(err); err == nil && used == 0 && !f.isEnough() {
-			err = f.widen(chunk)
-		}
-		switch {
-		case err != nil:
-			f.done(err)
-		case f.after == nil:
-			f.read()
-		default:
-			f.after(f.step(f.taken))
-		}
-	})
+	return s
 }
 
-// checkHeaders validates the offsets and epochs of the batches at pos. take has checked the CRCs.
-func (f *feed) checkHeaders(batches []byte) error {
-	for rest := batches; len(rest) > 0; {
-		b, after, _ := record.Parse(rest)
-		if f.headers.identity.rejects(b.CRC(), f.pos+int64(len(batches)-len(rest))) {
+// checkHeaders validates the offsets and epochs of the batches at pos of a file that ends at end.
+func checkHeaders(headers *SegmentCheck, batches []byte, pos, end int64) error {
+	for len(batches) > 0 {
+		b, rest, _ := record.Parse(batches)
+		if headers.identity.rejects(b.CRC(), pos) {
 			return errForeign
 		}
-		if err := f.headers.addHeader(b); err != nil {
+		if err := headers.addHeader(b); err != nil {
 			return err
 		}
-		rest = after
+		batches, pos = rest, pos+int64(len(b))
 	}
-	if f.pos+int64(len(batches)) < f.end {
+	if pos < end {
 		return nil
 	}
-	return f.headers.End()
-}
-
-// taken goes on with the next chunk.
-func (f *feed) taken(err error) {
-	if err != nil {
-		f.done(err)
-		return
-	}
-	f.read()
-}
-
-// widen makes room for a batch that is larger than a chunk.
-func (f *feed) widen(chunk []byte) error {
-	h, err := record.ParseHeader(chunk)
-	if err != nil || int64(h.Size) > f.end-f.pos || h.Size <= f.chunk {
-		return fmt.Errorf("%w: incomplete batch at byte %d of a segment", ErrCorrupt, f.pos)
-	}
-	f.chunk = h.Size
-	return nil
+	return headers.End()
 }
 
 // groupWriter writes the remaining records of some adjacent segments as one segment.

@@ -84,7 +84,7 @@ func (x *export) checkSegment(err error) error {
 
 func (x *export) scan(done func(error)) {
 	l, g, next := x.log, x.seg, x.seg.base
-	s := scan{env: l.env, file: g.file, end: g.size, crc: true}
+	s := batchScan{env: l.env, file: g.file, end: g.size}
 	s.visit = func(b record.Batch, pos int64) bool {
 		if g.identity().rejects(b.CRC(), pos) {
 			return false
