@@ -160,7 +160,7 @@ func (l *Log) addAll(batches []byte, frame *network.Frame, info *AppendInfo) {
 		if differInOneBit(b.BaseOffset(), l.next) && !b.IsLegacy() {
 			l.manifest.noteGap()
 		}
-		if seg := l.active; l.mustRoll(b) && pos > start {
+		if seg := l.active; l.roller.isDue(b) && pos > start {
 			l.queueBytesTo(seg, batches[start:pos], frame)
 			start = pos
 		}
@@ -174,16 +174,16 @@ func (l *Log) addAll(batches []byte, frame *network.Frame, info *AppendInfo) {
 
 // add takes a batch into memory: epochs, producers, indexes, positions. It rolls first if it must.
 func (l *Log) add(b record.Batch, frame *network.Frame) {
-	if l.mustRoll(b) {
+	if l.roller.isDue(b) {
 		l.leapGap(b)
-		l.roll()
+		l.roller.roll()
 	}
 	epoch, base, next := b.LeaderEpoch(), b.BaseOffset(), b.NextOffset()
 	if latest := l.epochs.latest().Epoch; epoch != latest && epoch >= 0 {
 		l.noteEpoch(epoch, l.next, latest)
 	}
-	if l.epochsBehind {
-		l.checkpointEpochs()
+	if l.checkpoint.isBehind {
+		l.checkpoint.beforeBatch()
 	}
 	l.updateProducers(b)
 	seg, maxTimestamp := l.active, b.MaxTimestamp()
@@ -219,14 +219,14 @@ func (l *Log) noteEpoch(epoch int32, base int64, latest int32) {
 		l.epochs.truncateFromEnd(base)
 	}
 	l.epochs.assign(epoch, base)
-	l.epochsBehind = true
+	l.checkpoint.isBehind = true
 }
 
 func (l *Log) updateProducers(b record.Batch) {
 	switch {
 	case !l.keepProducers || b.ProducerID() < 0:
-	case l.rebuilding:
-		l.missed = append(l.missed, producerPart(b))
+	case l.rebuilder.isRunning:
+		l.rebuilder.missed = append(l.rebuilder.missed, producerPart(b))
 	default:
 		l.applyToProducers(b)
 	}
@@ -259,12 +259,6 @@ func (l *Log) indexInterval() int32 {
 		return math.MaxInt32
 	}
 	return max(l.config.IndexIntervalBytes, l.active.spacing)
-}
-
-func (l *Log) mustRoll(b record.Batch) bool {
-	return l.active.limit > 0 && l.active.size >= l.active.limit ||
-		l.active.shouldRoll(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), l.env.Loop.UnixMilli(), &l.config) &&
-			!l.postponesRoll(b)
 }
 
 func (l *Log) queueBytes(b []byte, frame *network.Frame) {

@@ -52,7 +52,7 @@ func nullLog(n *null) *Log {
 	c := DefaultLogConfig()
 	c.MaxMessageBytes, c.SegmentBytes = 1<<30, 1<<31-1
 	l := newLog(&env.Env{Loop: n, Disk: n, Event: event.Discard}, &OpenOptions{Config: c, KeepProducers: true})
-	l.activate(newSegment(0, 0))
+	l.roller.activate(newSegment(0, 0))
 	l.active.file = n
 	l.epochs.assign(0, 0)
 	return l

@@ -51,7 +51,7 @@ func (n *node) put(l *Log, all ...kv) {
 
 // roll ends the active segment.
 func (n *node) roll(l *Log) {
-	l.roll()
+	l.roller.roll()
 	n.settle(l)
 }
 
@@ -59,7 +59,7 @@ func (n *node) roll(l *Log) {
 func (n *node) settle(l *Log) {
 	n.t.Helper()
 	n.must("settle", l.Flush)
-	for len(l.unsettled) > 0 {
+	for len(l.roller.unsettled) > 0 {
 		if !n.world.Step() {
 			n.t.Fatalf("segments are never settled")
 		}
@@ -354,7 +354,7 @@ func TestProducersLastBatchStaysIfEmpty(t *testing.T) {
 	if len(all) != 2 || all[0].Count() != 0 || all[0].LastSequence() != 5 || all[0].BaseOffset() != 4 || all[0].ProducerID() != 7 {
 		t.Fatalf("%d batches, %+v", len(all), all[0].Header())
 	}
-	l.snapshots = nil // the batches alone must tell
+	l.snapshots.offsets = nil // the batches alone must tell
 	l = n.reopen(l)
 	if _, err := n.lead(l, producerOf(n, 7, 6, false, put("a", "next")), 0, nil); err != nil {
 		t.Errorf("the next sequence: %v", err)

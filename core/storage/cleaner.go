@@ -134,7 +134,8 @@ func (c *Cleaner) dirtiest() (most dirtyRange) {
 // compaction would be abandoned each time, and as the dirtiest log it would block all others.
 func isCleanable(l *Log) bool {
 	w := &l.rewriter
-	return l.config.Compact && l.down() == nil && !l.isFull() && !l.moving && !l.rebuilding &&
+	return l.config.Compact && l.down() == nil && !l.isFull() && !l.moving &&
+		!l.rebuilder.isRunning &&
 		w.running == nil && !w.isPaused && !w.isUncleanable &&
-		len(l.corruptSegments()) == 0 && !l.incomplete.is && !l.IsStartInDoubt()
+		len(l.corruption.current()) == 0 && !l.incomplete.is && !l.IsStartInDoubt()
 }

@@ -109,7 +109,7 @@ func (m *cleanTxnModel) check(t *rapid.T) {
 func (m *cleanTxnModel) reopen(t *rapid.T) {
 	stable, before := m.log.LastStableOffset(), m.log.Producers()
 	if rapid.Bool().Draw(t, "without snapshots") {
-		m.must("snapshots", func(done func(error)) { m.log.removeSnapshots(func(int64) bool { return true }, done) })
+		m.must("snapshots", func(done func(error)) { m.log.snapshots.remove(func(int64) bool { return true }, done) })
 	}
 	o := m.options(m.log.config)
 	o.RecoveryPoint, o.HighWatermark, o.CleanedUpTo = rapid.Int64Range(0, m.log.RecoveryPoint()).Draw(t, "recovery point"), m.log.highWatermark, m.log.cleaned

@@ -21,7 +21,7 @@ func (l *Log) Close(done func(error)) {
 		return
 	}
 	l.DropUnwritten()
-	l.queueDeferredEpochs(nil)
+	l.checkpoint.queueDeferred(nil)
 	// A log that was opened clean and has not changed needs no write.
 	if l.settled && !l.IsRewriting() && l.retention.freeing.running == 0 {
 		l.closeFiles()
@@ -29,7 +29,7 @@ func (l *Log) Close(done func(error)) {
 		return
 	}
 	l.closed = true
-	l.stopTimer()
+	l.syncer.stopTimers()
 	l.pipeline.queueAlone("close", func(next func(error)) {
 		end := func(err error) { l.closeFiles(); next(err) }
 		l.active.seal()
@@ -39,9 +39,9 @@ func (l *Log) Close(done func(error)) {
 			func(next func(error)) { l.active.file.Sync(next) },
 			func(next func(error)) { closeIndexes(l, next) },
 			func(next func(error)) { l.rewriteAborted(l.active, next) },
-			func(next func(error)) { l.writeSnapshot(l.next, l.takeSnapshot(), next) },
+			func(next func(error)) { l.snapshots.write(l.next, l.snapshots.take(), next) },
 			func(next func(error)) {
-				l.noteSynced(l.written)
+				l.syncer.noteSynced(l.written)
 				l.env.Disk.SyncDir(l.dir, next)
 			},
 			l.manifest.saveAtClose)
@@ -79,11 +79,11 @@ func closeIndexes(l *Log, done func(error)) {
 func (l *Log) closeFiles() {
 	l.closed = true
 	l.generation++
-	l.stopTimer()
+	l.syncer.stopTimers()
 	l.recent.releaseAll()
 	l.isCounted = false
 	l.countSegments()
-	l.noteSnapshot()
+	l.snapshots.noteTaken()
 	l.env.State.Main(statelimit.Producers).Touch()
 	l.env.State.Main(statelimit.Transactions).Touch()
 	for _, g := range slices.Concat(l.segments.all(), l.retention.leaving, l.segments.dropped) {
@@ -101,7 +101,7 @@ func (l *Log) Delete(done func(error)) {
 	}
 	l.closed, l.deleted = true, true
 	l.generation++
-	l.stopTimer()
+	l.syncer.stopTimers()
 	l.pipeline.abort(ErrOffline)
 	l.upkeep.abort(ErrOffline)
 	l.setPatient(false) // the space that is waited for may be what this gives

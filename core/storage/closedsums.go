@@ -40,8 +40,8 @@ func (d *LogDir) writeClosedSums(closed []*Log, done func(error)) {
 	var entries []partitionOffset
 	for _, l := range closed {
 		if sums := l.activeSum(l.active, l.active.size) << 32; l.home == d {
-			if l.lastSnapshot.offset == l.next {
-				sums |= int64(l.lastSnapshot.sum)
+			if l.snapshots.last.offset == l.next {
+				sums |= int64(l.snapshots.last.sum)
 			}
 			entries = append(entries, partitionOffset{l.partition, sums})
 		}
@@ -66,7 +66,7 @@ func (r *logReader) compareClosedSums(g *segment, tail *recovery.Tail) {
 	}
 	sums, isKnown := l.home.closedSums[l.partition]
 	if tail.HasChanged = isKnown && sums>>32 != l.activeSum(g, g.size); !tail.HasChanged {
-		l.lastSnapshot = snapshotSum{int64(tail.End), uint32(sums)}
+		l.snapshots.last = snapshotSum{int64(tail.End), uint32(sums)}
 		return
 	}
 	l.reportFile(l.pathOf(g.base, logSuffix), errNotAsClosed)

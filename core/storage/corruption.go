@@ -15,6 +15,7 @@ import (
 
 // corruption is what a log knows about its corrupt records.
 type corruption struct {
+	log      *Log
 	segments []*segment // that have corrupt ranges, or had some when they left the log
 	onFound  func(ranges int)
 }
@@ -47,7 +48,7 @@ func (l *Log) OnCorruption(f func(ranges int)) {
 
 // CorruptRanges returns the offsets that the log cannot read, in order.
 func (l *Log) CorruptRanges() (all []OffsetRange) {
-	for _, g := range l.corruptSegments() {
+	for _, g := range l.corruption.current() {
 		for _, r := range g.corrupt {
 			all = append(all, OffsetRange{r.from, r.to})
 		}
@@ -59,15 +60,14 @@ func (l *Log) CorruptRanges() (all []OffsetRange) {
 // because a corrupt range begins there. An empty result says nothing about later offsets.
 func (l *Log) ValidUpTo(from, to int64) int64 {
 	r := ReadRequest{Offset: from, UpTo: to}
-	if l.avoidCorrupt(&r) != nil {
+	if l.corruption.avoid(&r) != nil {
 		return from
 	}
 	return r.UpTo
 }
 
-// corruptSegments returns the segments of the log that have corrupt ranges, oldest first.
-func (l *Log) corruptSegments() []*segment {
-	c := &l.corruption
+// current returns the segments of the log that have corrupt ranges, oldest first.
+func (c *corruption) current() []*segment {
 	c.segments = slices.DeleteFunc(c.segments, func(g *segment) bool {
 		return g.removed || len(g.corrupt) == 0
 	})
@@ -84,9 +84,10 @@ func (l *Log) Suspect(offset int64) {
 	}
 }
 
-// setCorrupt takes the result of an inspection, or of recovery.
-func (l *Log) setCorrupt(g *segment, found []corruptRange) {
-	c, known := &l.corruption, g.corrupt
+// set takes the result of an inspection, or of recovery.
+func (c *corruption) set(g *segment, found []corruptRange) {
+	l := c.log
+	known := g.corrupt
 	g.corrupt, g.bypassesCache = found, g.bypassesCache && len(found) > 0
 	if g.bypassesCache && !l.needsCopy(g.base) {
 		l.unsendable = g // sendfile reads through the page cache
@@ -121,15 +122,15 @@ func (l *Log) compactedBelow() int64 {
 	return max(l.cleaned, l.onceCleaned)
 }
 
-// forgetCorruptFrom follows a truncation within a segment.
-func (l *Log) forgetCorruptFrom(g *segment, offset int64) {
+// forgetFrom follows a truncation within a segment.
+func (c *corruption) forgetFrom(g *segment, offset int64) {
 	at := slices.IndexFunc(g.corrupt, func(r corruptRange) bool { return r.to > offset })
 	if at < 0 {
 		return
 	}
 	from := g.corrupt[at].from
 	if g.corrupt = g.corrupt[:at]; from < offset {
-		l.inspector.suspect(g)
+		c.log.inspector.suspect(g)
 	}
 }
 
@@ -154,14 +155,14 @@ func (s *segment) validAround(offset, pos, end int64) (int64, int64) {
 	return pos, end
 }
 
-// avoidCorrupt ends a read before the next corrupt range. It fails if the read begins in one.
-func (l *Log) avoidCorrupt(r *ReadRequest) error {
-	for _, g := range l.corruptSegments() {
+// avoid ends a read before the next corrupt range. It fails if the read begins in one.
+func (c *corruption) avoid(r *ReadRequest) error {
+	for _, g := range c.current() {
 		switch bad := g.corruptAfter(r.Offset); {
 		case bad == nil:
 		case bad.from <= r.Offset && r.Offset < r.UpTo:
 			return fmt.Errorf("%w: %s has no valid batch for offsets %d to %d", ErrCorrupt,
-				l.pathOf(g.base, logSuffix), bad.from, bad.to-1)
+				c.log.pathOf(g.base, logSuffix), bad.from, bad.to-1)
 		default:
 			r.UpTo = min(r.UpTo, bad.from)
 		}

@@ -20,6 +20,7 @@ import (
 
 // epochCheckpoint is the state of a log's leader-epoch-checkpoint file.
 type epochCheckpoint struct {
+	log  *Log
 	last EpochEntry // of the latest write; {-1, -1} if it had none
 	sum  uint32     // of the file; 0: there is none
 	// lacks has, for each deferred write that has not ended, the offset from which the file may
@@ -27,6 +28,8 @@ type epochCheckpoint struct {
 	lacks    []int64
 	isDue    bool // the last of these writes is not in the pipeline yet
 	isListed bool // in the epochWriter
+	isQueued bool // a write waits in the pipeline
+	isBehind bool // the next batch must call beforeBatch
 }
 
 // lackFrom notes that the file may lack the epochs from an offset on.
@@ -56,40 +59,41 @@ func (l *Log) UncheckedEpoch() (start int64, isUnchecked bool) {
 	return start, l.generation == 0 && start < l.next && l.next == l.openedEnd
 }
 
-// mayDeferEpochs is false for the metadata log, and for a log that may be tiered: that one deletes
+// mayDefer is false for the metadata log, and for a log that may be tiered: that one deletes
 // remote segments by its checkpointed log start, which therefore must not lag.
-func (l *Log) mayDeferEpochs() bool { return l.home != nil && !l.tier.isPossible }
+func (c *epochCheckpoint) mayDefer() bool { return c.log.home != nil && !c.log.tier.isPossible }
 
-// checkpointEpochs runs before the first batch after a change of the epochs. The file may lack
+// beforeBatch runs before the first batch after a change of the epochs. The file may lack
 // entries, but must not contradict a batch.
-func (l *Log) checkpointEpochs() {
-	last := l.checkpoint.last
-	if !l.mayDeferEpochs() || last.Epoch >= 0 && !slices.Contains(l.epochs.entries, last) {
-		l.queueEpochs()
+func (c *epochCheckpoint) beforeBatch() {
+	l := c.log
+	last := c.last
+	if !c.mayDefer() || last.Epoch >= 0 && !slices.Contains(l.epochs.entries, last) {
+		c.queue()
 		return
 	}
-	l.epochsBehind = false
-	l.checkpoint.lackFrom(l.next)
-	l.writeEpochsSoon()
+	c.isBehind = false
+	c.lackFrom(l.next)
+	c.writeSoon()
 }
 
-// queueDeferredEpochs puts the deferred write into the pipeline, if one is due. done may be nil,
+// queueDeferred puts the deferred write into the pipeline, if one is due. done may be nil,
 // and runs only in that case.
 //
 // It writes the epochs as they are now. A later truncation drops epochs from memory while their
 // segments are still on disk.
-func (l *Log) queueDeferredEpochs(done func(error)) {
-	c := &l.checkpoint
+func (c *epochCheckpoint) queueDeferred(done func(error)) {
+	l := c.log
 	if !c.isDue {
 		return
 	}
 	c.isDue = false
 	epochs := epochCache{l.Epochs()}
 	if epochs.truncateFromEnd(l.next) { // a leader that has not written yet
-		l.epochsBehind = true
+		c.isBehind = true
 	}
 	l.pipeline.queueTask("deferred epochs", func(next func(error)) {
-		l.writeEpochFile(epochs, func(err error) {
+		c.writeFile(epochs, func(err error) {
 			if err == nil {
 				c.lacks = c.lacks[1:]
 			}
@@ -98,9 +102,39 @@ func (l *Log) queueDeferredEpochs(done func(error)) {
 	}, done)
 }
 
-func (l *Log) writeEpochFile(epochs epochCache, done func(error)) {
+const epochsTask = "epochs"
+
+// queue makes the epoch checkpoint durable before anything that is appended from here on.
+func (c *epochCheckpoint) queue() {
+	l := c.log
+	c.isBehind = false
+	if c.isQueued {
+		last := len(l.pipeline.tasks) - 1
+		if last >= 0 && l.pipeline.tasks[last].what == epochsTask &&
+			l.pipeline.tasks[last].after == l.pipeline.appended {
+			return // the one that waits will write this too
+		}
+	}
+	c.isQueued = true
+	l.pipeline.queueTask(epochsTask, func(done func(error)) {
+		c.isQueued = false
+		c.write(done)
+	}, nil)
+}
+
+func (c *epochCheckpoint) write(done func(error)) {
+	l := c.log
+	if l.tier.restarts > 0 { // the epochs in memory are not those of the segments on disk
+		done(nil)
+		return
+	}
+	c.writeFile(l.epochs, done)
+}
+
+func (c *epochCheckpoint) writeFile(epochs epochCache, done func(error)) {
+	l := c.log
 	content := marshalEpochs(epochs.entries)
-	l.checkpoint.last, l.checkpoint.sum = epochs.latest(), checksum(content)
+	c.last, c.sum = epochs.latest(), checksum(content)
 	WriteFileAtomic(l.env.Disk, l.path(epochFile), content, done)
 }
 
@@ -109,7 +143,7 @@ func (l *Log) writeEpochFile(epochs epochCache, done func(error)) {
 func (p *opener) deferEpochs(stored []EpochEntry) bool {
 	l, n := p.log, len(stored)
 	all, isUnread := l.epochs.entries, stored == nil && p.names.has(epochFile)
-	if !l.mayDeferEpochs() || isUnread || n > len(all) || !slices.Equal(all[:n], stored) {
+	if !l.checkpoint.mayDefer() || isUnread || n > len(all) || !slices.Equal(all[:n], stored) {
 		return false
 	}
 	from := l.next
@@ -123,9 +157,9 @@ func (p *opener) deferEpochs(stored []EpochEntry) bool {
 	return true
 }
 
-// writeEpochsSoon gives the deferred write to the directory's epochWriter.
-func (l *Log) writeEpochsSoon() {
-	c := &l.checkpoint
+// writeSoon gives the deferred write to the directory's epochWriter.
+func (c *epochCheckpoint) writeSoon() {
+	l := c.log
 	invariant.Check(c.isDue, "%s: no epoch checkpoint is due", l.partition)
 	if c.isListed {
 		return
@@ -136,6 +170,6 @@ func (l *Log) writeEpochsSoon() {
 			done()
 			return
 		}
-		l.queueDeferredEpochs(func(error) { done() }) // an error fails the log
+		c.queueDeferred(func(error) { done() }) // an error fails the log
 	})
 }

@@ -137,7 +137,7 @@ func TestEpochOfLostBatchesLeavesTheCheckpointBeforeTheNextBatch(t *testing.T) {
 	n.append(l, batch(0, 0, 1, 10, 0), 0)
 	n.must("flush", l.Flush)
 	l.AssignEpoch(5, 1)
-	n.must("epochs", l.writeEpochs)
+	n.must("epochs", l.checkpoint.write)
 	n.append(l, batch(0, 6, 1, 10, 0), 6)
 	n.wantEpochFile(EpochEntry{0, 0}, EpochEntry{6, 1})
 }

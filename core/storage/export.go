@@ -123,7 +123,7 @@ func (x *export) scan(done func(error)) {
 }
 
 func (x *export) takeSnapshot(done func(error)) {
-	x.log.snapshotAt(x.end, func(b []byte, err error) {
+	x.log.snapshots.lookUp(x.end, func(b []byte, err error) {
 		x.snapshot = b
 		done(err)
 	})

@@ -87,7 +87,7 @@ func (l *Log) stop(what string, err error) {
 	}
 	l.failure = fmt.Errorf("storage: %s: %s: %w", l.dir, what, err)
 	l.generation++
-	l.stopTimer()
+	l.syncer.stopTimers()
 	l.pipeline.abort(ErrOffline)
 	l.upkeep.abort(ErrOffline)
 	for _, f := range l.onFailure {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/scheduler"
 )
 
 // writeBackBytes is how much is appended before the log is synced behind its appends, and
@@ -19,6 +20,19 @@ const (
 	steadyPart     = 8
 )
 
+// syncer makes a log's segments durable, and moves Log.synced and the recovery point. It also
+// begins the fsyncs for flush.ms, for the write-back and for the log start (logstart.go).
+type syncer struct {
+	log          *Log
+	unwritten    int64 // bytes written since the last sync
+	writingBack  bool  // a sync behind the appends is under way, or its timer runs
+	syncingStart bool  // see syncStart
+
+	flushTimer     scheduler.Timer
+	writeBackTimer scheduler.Timer
+	steadyUntil    scheduler.Instant // see writeBackBytes
+}
+
 // Flush makes everything appended so far durable; then done.
 func (l *Log) Flush(done func(error)) {
 	if err := l.down(); err != nil {
@@ -31,43 +45,47 @@ func (l *Log) Flush(done func(error)) {
 			return
 		}
 		if x := l.env.Buggify; x.Fires(buggify.DelayedSync) {
-			l.env.Loop.AfterFunc(x.Delay(buggify.DelayedSync, 50*time.Millisecond), func() { l.syncWritten(next) })
+			l.env.Loop.AfterFunc(x.Delay(buggify.DelayedSync, 50*time.Millisecond),
+				func() { l.syncer.syncWritten(next) })
 			return
 		}
-		l.syncWritten(next)
+		l.syncer.syncWritten(next)
 	}, done)
 }
 
 // syncWritten makes durable all that is written now, whatever is written meanwhile.
-func (l *Log) syncWritten(done func(error)) {
+func (y *syncer) syncWritten(done func(error)) {
+	l := y.log
 	j, end := newJob(l, nil, samePositions), l.written
-	l.syncSegments(func(err error) {
+	y.syncSegments(func(err error) {
 		if j.check(err) == nil { // else some of it may have been truncated, and written anew
-			l.noteSynced(end)
+			y.noteSynced(end)
 		}
 		done(err)
 	})
 }
 
 // syncSegments makes durable what the segments have on disk now, the oldest first, and their names.
-func (l *Log) syncSegments(done func(error)) {
+func (y *syncer) syncSegments(done func(error)) {
+	l := y.log
 	if l.failure != nil { // its files may be closed
 		done(l.failure)
 		return
 	}
-	l.unwritten = 0
-	all := l.unsynced()
+	y.unwritten = 0
+	all := y.unsynced()
 	steps(done,
 		func(next func(error)) {
-			sequence(len(all), func(i int, next func(error)) { l.syncSegment(all[i], next) }, next)
+			sequence(len(all), func(i int, next func(error)) { y.syncSegment(all[i], next) }, next)
 		},
-		func(next func(error)) { l.syncNames(all, next) })
+		func(next func(error)) { y.syncNames(all, next) })
 }
 
 // unsynced lists the segments that a loss of power may take something of, oldest first. Some of them may have left the log: if a
 // loss of power undoes their removal they must have all, or the next segment would seem to follow a gap.
-func (l *Log) unsynced() (all []*segment) {
-	for _, s := range l.unsettled {
+func (y *syncer) unsynced() (all []*segment) {
+	l := y.log
+	for _, s := range l.roller.unsettled {
 		if s.seg.isUnsynced() {
 			all = append(all, s.seg)
 		}
@@ -87,7 +105,7 @@ func (s *segment) isUnsynced() bool {
 }
 
 // syncSegment makes durable what is written of a segment now.
-func (l *Log) syncSegment(g *segment, done func(error)) {
+func (y *syncer) syncSegment(g *segment, done func(error)) {
 	if g.file == nil {
 		if g.removed {
 			done(nil)
@@ -98,7 +116,7 @@ func (l *Log) syncSegment(g *segment, done func(error)) {
 	}
 	writes := g.writes
 	g.file.Sync(func(err error) {
-		if err == nil && l.failure != nil { // an overlapping fsync may have lost the pages
+		if err == nil && y.log.failure != nil { // an overlapping fsync may have lost the pages
 			err = ErrOffline
 		}
 		if err == nil {
@@ -109,7 +127,8 @@ func (l *Log) syncSegment(g *segment, done func(error)) {
 }
 
 // syncNames makes the names of segments durable that the directory may not have yet.
-func (l *Log) syncNames(all []*segment, done func(error)) {
+func (y *syncer) syncNames(all []*segment, done func(error)) {
+	l := y.log
 	if !slices.ContainsFunc(all, func(g *segment) bool { return !g.named }) {
 		done(nil)
 		return
@@ -123,10 +142,11 @@ func (l *Log) syncNames(all []*segment, done func(error)) {
 }
 
 // noteSynced takes note that all below end is durable, and has the recovery point follow.
-func (l *Log) noteSynced(end int64) {
+func (y *syncer) noteSynced(end int64) {
+	l := y.log
 	l.assert(end <= l.commit.filed, "more is synced than the files have")
 	l.synced = max(l.synced, end)
-	l.recoveryPoint = max(l.recoveryPoint, l.settledTo())
+	l.recoveryPoint = max(l.recoveryPoint, y.settledTo())
 }
 
 // settledTo is where recovery may begin: in a segment that is not settled yet, or at the begin of the next one. Recovery
@@ -134,61 +154,66 @@ func (l *Log) noteSynced(end int64) {
 //
 // Counter-example to the log's end: all is synced, and the recovery point is there. The next batch begins a segment; its base is the
 // recovery point. The power goes while the indexes of the segment before are written: recovery believes what is there of them.
-func (l *Log) settledTo() int64 {
+func (y *syncer) settledTo() int64 {
+	l := y.log
 	point := min(l.synced, max(l.next-1, l.active.base))
-	if i := slices.IndexFunc(l.unsettled, func(s settling) bool { return !s.seg.removed }); i >= 0 {
-		point = min(point, l.unsettled[i].end-1)
+	isOfLog := func(s settling) bool { return !s.seg.removed }
+	if i := slices.IndexFunc(l.roller.unsettled, isOfLog); i >= 0 {
+		point = min(point, l.roller.unsettled[i].end-1)
 	}
 	return point
 }
 
 // maybeWriteBack has the log synced behind its appends once there are enough of them.
-func (l *Log) maybeWriteBack() {
+func (y *syncer) maybeWriteBack() {
+	l := y.log
 	most := int64(l.env.Buggify.Threshold("storage/write-back-bytes", writeBackBytes))
-	isDue := l.unwritten >= most
-	isSteady := l.unwritten >= most/steadyPart && l.env.Loop.Now() < l.steadyUntil
+	isDue := y.unwritten >= most
+	isSteady := y.unwritten >= most/steadyPart && l.env.Loop.Now() < y.steadyUntil
 	atOnce := isSteady || !isDue && l.env.Buggify.Fires(buggify.WriteBack)
-	if !isDue && !atOnce || l.writingBack {
+	if !isDue && !atOnce || y.writingBack {
 		return
 	}
-	l.writingBack = true
+	y.writingBack = true
 	if atOnce {
-		l.writeBack()
+		y.writeBack()
 		return
 	}
-	l.writeBackTimer = l.env.Loop.AfterFunc(writeBackDelay, func() {
-		if l.writeBackTimer = nil; l.down() == nil {
-			l.writeBack()
+	y.writeBackTimer = l.env.Loop.AfterFunc(writeBackDelay, func() {
+		if y.writeBackTimer = nil; l.down() == nil {
+			y.writeBack()
 		}
 	})
 }
 
-func (l *Log) writeBack() {
-	l.upkeep.queue("write back", l.syncWritten, func(error) {
-		l.writingBack, l.steadyUntil = false, l.env.Loop.Now().Add(writeBackDelay)
+func (y *syncer) writeBack() {
+	l := y.log
+	l.upkeep.queue("write back", y.syncWritten, func(error) {
+		y.writingBack, y.steadyUntil = false, l.env.Loop.Now().Add(writeBackDelay)
 	})
 }
 
 // armFlush starts the clock of flush.ms at the first write after a sync.
-func (l *Log) armFlush() {
-	if l.config.FlushMs == Never || l.flushTimer != nil {
+func (y *syncer) armFlush() {
+	l := y.log
+	if l.config.FlushMs == Never || y.flushTimer != nil {
 		return
 	}
-	l.flushTimer = l.env.Loop.AfterFunc(config.Duration(l.config.FlushMs, time.Millisecond), func() {
-		l.flushTimer = nil
+	y.flushTimer = l.env.Loop.AfterFunc(config.Duration(l.config.FlushMs, time.Millisecond), func() {
+		y.flushTimer = nil
 		if l.down() == nil {
-			l.upkeep.queue("flush", l.syncWritten, nil)
+			l.upkeep.queue("flush", y.syncWritten, nil)
 		}
 	})
 }
 
-func (l *Log) stopTimer() {
-	if l.flushTimer != nil {
-		l.flushTimer.Stop()
-		l.flushTimer = nil
+func (y *syncer) stopTimers() {
+	if y.flushTimer != nil {
+		y.flushTimer.Stop()
+		y.flushTimer = nil
 	}
-	if l.writeBackTimer != nil {
-		l.writeBackTimer.Stop()
-		l.writeBackTimer, l.writingBack = nil, false
+	if y.writeBackTimer != nil {
+		y.writeBackTimer.Stop()
+		y.writeBackTimer, y.writingBack = nil, false
 	}
 }

@@ -164,5 +164,7 @@ func (m *Manager) DeleteFuture(p event.Partition, done func(error)) {
 
 // CanSwap reports whether a future log has all that the log has, and neither is about to change.
 func CanSwap(l, future *Log) bool {
-	return l.down() == nil && future.down() == nil && l.next == l.written && future.next == future.written && future.next == l.next && !l.rebuilding && !future.rebuilding
+	return l.down() == nil && future.down() == nil && l.next == l.written &&
+		future.next == future.written && future.next == l.next &&
+		!l.rebuilder.isRunning && !future.rebuilder.isRunning
 }

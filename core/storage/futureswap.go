@@ -48,7 +48,7 @@ func (s *futureSwap) takeOver() {
 	l.epochs.entries = slices.Clone(old.epochs.entries)
 	l.producers = old.producers
 	l.incomplete.is, l.incomplete.from = old.incomplete.is, old.incomplete.from
-	l.replayAfterRepair()
+	l.rebuilder.replayAfterRepair()
 	l.SetHighWatermark(old.highWatermark)
 	l.AdvanceLogStart(old.logStart)
 	l.takeTiering(old)
@@ -57,18 +57,18 @@ func (s *futureSwap) takeOver() {
 	l.env.Event = l.home.env.Event // the Env is the future log's own
 	old.closed = true
 	old.generation++
-	old.stopTimer()
+	old.syncer.stopTimers()
 	s.aside = strings.TrimSuffix(l.dir, futureSuffix) + deleteSuffix
-	s.end, s.snapshot = l.next, l.takeSnapshot()
+	s.end, s.snapshot = l.next, l.snapshots.take()
 }
 
 // settle makes all of the future log durable, with the producer states at its end.
 func (s *futureSwap) settle(done func(error)) {
 	l := s.future
 	steps(done,
-		l.writeEpochs,
-		func(next func(error)) { l.writeSnapshot(s.end, s.snapshot, next) },
-		l.syncWritten,
+		l.checkpoint.write,
+		func(next func(error)) { l.snapshots.write(s.end, s.snapshot, next) },
+		l.syncer.syncWritten,
 		func(next func(error)) {
 			if !l.config.Tiered {
 				next(nil)

@@ -50,7 +50,7 @@ func (l *Log) endAt(offset int64) {
 func (c *groupCommit) onWritten(end, size int64) {
 	l := c.log
 	c.filed = max(c.filed, end)
-	l.unwritten += size
+	l.syncer.unwritten += size
 	if !c.running {
 		c.proceed()
 	}
@@ -66,11 +66,11 @@ func (c *groupCommit) proceed() {
 	invariant.Check(!c.running, "storage: two fsyncs of a log's appends at a time")
 	if c.filed-l.synced >= l.config.FlushMessages || l.env.Buggify.Fires(buggify.EarlyFlush) {
 		c.running, c.covers = true, c.filed
-		l.syncSegments(c.onSync)
+		l.syncer.syncSegments(c.onSync)
 		return
 	}
-	l.armFlush()
-	l.maybeWriteBack()
+	l.syncer.armFlush()
+	l.syncer.maybeWriteBack()
 	c.finish(c.filed)
 }
 
@@ -88,7 +88,7 @@ func (c *groupCommit) onSynced(err error) {
 		return
 	}
 	end := c.covers
-	l.noteSynced(end)
+	l.syncer.noteSynced(end)
 	if c.filed > max(end, l.written) && !l.deleted && !c.running {
 		c.proceed() // first, so that the disk works while the appends are answered
 	}

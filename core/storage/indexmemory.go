@@ -118,7 +118,7 @@ func (m *indexMemory) shrink(limit int64) {
 // mayShrinkIndex is false while the indexes may be on their way to their files, which must match
 // each other. It is also false where entries mark the ends of corrupt ranges.
 func (l *Log) mayShrinkIndex(g *segment) bool {
-	isWritten := l.closed || l.truncating > 0 || g.builds > 0 || g != l.active && !g.stored
+	isWritten := l.closed || l.truncator.pending > 0 || g.builds > 0 || g != l.active && !g.stored
 	return !isWritten && len(g.corrupt) == 0 && !g.isTimeGuessed
 }
 

@@ -28,7 +28,7 @@ func (q *inspector) suspect(g *segment) {
 // narrowRanges follows the news that the topic is compacted. A walk during the broker's start has
 // not known that.
 func (q *inspector) narrowRanges() {
-	for _, g := range q.log.corruptSegments() {
+	for _, g := range q.log.corruption.current() {
 		q.suspect(g)
 	}
 }
@@ -48,7 +48,7 @@ func (q *inspector) next() {
 	switch l := q.log; {
 	case len(q.suspects) == 0 || l.down() != nil:
 		q.suspects, q.isRunning = nil, false
-	case l.truncating > 0 || l.moving:
+	case l.truncator.pending > 0 || l.moving:
 		l.env.Loop.AfterFunc(inspectionRetry, q.next)
 	default:
 		inspect(l, l.segments.floor(q.suspects[0]), func(isComplete bool) {
@@ -145,7 +145,7 @@ func (x *inspection) restoreEarlyEpochs() {
 		x.early.assign(e.Epoch, e.Start)
 	}
 	l.epochs = x.early
-	l.queueEpochs()
+	l.checkpoint.queue()
 	if before := l.segments.floor(g.base - 1); before != nil {
 		l.inspector.suspect(before)
 	}
@@ -159,7 +159,7 @@ func (x *inspection) conclude(done func(error)) {
 		done(errAbandoned)
 		return
 	}
-	l.setCorrupt(g, x.found)
+	l.corruption.set(g, x.found)
 	x.restoreEarlyEpochs()
 	isIndexRight := x.indexed >= len(g.index.entries) && !g.isTimeGuessed
 	if len(x.found) > 0 || isIndexRight || !l.isSettled(g) || g.size != x.size {

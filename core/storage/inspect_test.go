@@ -178,7 +178,7 @@ func TestInspectionsRestoreEarlyEpochsBackwards(t *testing.T) {
 	l := n.open(n.options(smallConfig()))
 	for epoch := range int32(3) {
 		n.append(l, batch(0, 0, 2, 10, 0), epoch)
-		l.roll()
+		l.roller.roll()
 		n.wait(time.Second)
 	}
 	all := l.Epochs()

@@ -9,7 +9,7 @@ func TestAChangeOfTheLogEndsTheJobsThatNeedMore(t *testing.T) {
 		ends   need // and all higher levels
 		change func(s *failureScene)
 	}{
-		{"roll", none, func(s *failureScene) { s.log.roll() }},
+		{"roll", none, func(s *failureScene) { s.log.roller.roll() }},
 		{"truncation", samePositions, func(s *failureScene) { s.log.TruncateTo(7, ignoreError) }},
 		{"failure", samePositions, func(s *failureScene) { s.m.Fail(s.dirs[0], ErrCorrupt) }},
 		{"deletion", samePositions, func(s *failureScene) { s.log.Delete(ignoreError) }},
@@ -19,7 +19,7 @@ func TestAChangeOfTheLogEndsTheJobsThatNeedMore(t *testing.T) {
 		}},
 		{"start of Close", openLog, func(s *failureScene) { s.log.Close(ignoreError) }},
 		{"move", stablePaths, func(s *failureScene) { s.log.moving = true }},
-		{"rebuild of the producers", steadyLog, func(s *failureScene) { s.log.rebuilding = true }},
+		{"rebuild of the producers", steadyLog, func(s *failureScene) { s.log.rebuilder.isRunning = true }},
 	} {
 		s := newFailureScene(t)
 		var jobs []job

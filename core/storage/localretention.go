@@ -70,7 +70,7 @@ func (r *retention) deleteCopiedBelow(limit int64, done func(error)) {
 func (r *retention) freeCopied(gone []*segment, ends []int64, done func(error)) bool {
 	l := r.log
 	n := len(gone)
-	for n > 0 && l.keepProducers && !slices.Contains(l.snapshots, ends[n-1]) {
+	for n > 0 && l.keepProducers && !slices.Contains(l.snapshots.offsets, ends[n-1]) {
 		n--
 	}
 	all := slices.Concat(r.leaving, gone[:n])
@@ -166,6 +166,6 @@ func (r *retention) rollExpired() {
 	g := l.active
 	if g == l.segments.first() && g.size > 0 && l.next == l.highWatermark && l.isSteady() &&
 		r.exceedsLocalRetention(g, 0) {
-		l.roll()
+		l.roller.roll()
 	}
 }

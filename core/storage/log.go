@@ -2,7 +2,6 @@ package storage
 
 import (
 	"math"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -11,7 +10,6 @@ import (
 	"github.com/lockstep/lockstep/core/internal/recovery"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/scheduler"
 )
 
 // Log is one partition's log.
@@ -42,24 +40,16 @@ type Log struct {
 	next          int64 // the offset of the next append
 	recoveryPoint int64 // all below is synced, and segments that lie below it whole are settled; see settledTo
 	synced        int64 // all below is synced, or durable in the journal
-	unwritten     int64 // bytes written since the last sync
-	writingBack   bool  // a sync behind the appends is under way, or its timer runs
-	syncingStart  bool  // see syncStart
 
-	epochs       epochCache
-	checkpoint   epochCheckpoint
-	epochsQueued bool // a write of the epoch checkpoint waits in the queue
-	epochsBehind bool // the next batch must call checkpointEpochs
-	settled      bool // the files are as a clean start wants them; see Close
+	epochs     epochCache
+	checkpoint epochCheckpoint
+	settled    bool // the files are as a clean start wants them; see Close
 
-	producers  producers
-	rebuilding bool // producers are being rebuilt from disk
+	producers producers
+	rebuilder rebuilder
+	snapshots snapshotFiles
 	// mayBeUnmarked: the transaction indexes may have a transaction without a marker; see EndOfAnswer.
 	mayBeUnmarked bool
-	remembered    []ProducerState // until then: what was known of them, see recall
-	missed        [][]byte        // copies of the headers (and markers) of batches appended meanwhile
-	snapshots     []int64         // offsets of the snapshot files, sorted
-	lastSnapshot  snapshotSum     // of the latest one that was written, or that a clean shutdown left
 
 	cases recovery.Cases // of its recovery
 
@@ -70,13 +60,11 @@ type Log struct {
 	onceCleaned int64 // the same, before a repair lowered it
 	removals    removals
 	rewriter    rewriter
-	indexBuilds int        // of all segments, under way
-	truncating  int        // truncations that the files have not followed yet
-	moving      bool       // its directory is about to get another name
-	afterMove   []func()   // what waits for that
-	swapFailed  bool       // it could not take the place of another log
-	jitter      *rand.Rand // of segment.jitter.ms; made at its first use
-	layout      int        // changes whenever cleaned segments take the place of others
+	indexBuilds int      // of all segments, under way
+	moving      bool     // its directory is about to get another name
+	afterMove   []func() // what waits for that
+	swapFailed  bool     // it could not take the place of another log
+	layout      int      // changes whenever cleaned segments take the place of others
 
 	// generation changes when the log is truncated, fails or closes its files. That ends its jobs.
 	generation int
@@ -94,18 +82,17 @@ type Log struct {
 	pipeline   pipeline
 	commit     groupCommit
 	upkeep     upkeep
-	unsettled  []settling // oldest first
+	syncer     syncer
+	roller     roller
+	truncator  truncator
 	retention  retention
-	flushTimer scheduler.Timer
 	closed     bool
 	deleted    bool // Delete was called; implies closed
 	failure    error
 	onFailure  []func(error)
 
-	writeBackTimer scheduler.Timer
-	steadyUntil    scheduler.Instant // see writeBackBytes
-	onChange       func()            // see OnChange
-	onFetchable    func()            // nil: followers fetch only what is below the log end offset
+	onChange    func() // see OnChange
+	onFetchable func() // nil: followers fetch only what is below the log end offset
 }
 
 func newLog(e *env.Env, o *OpenOptions) *Log {
@@ -127,7 +114,8 @@ func newLog(e *env.Env, o *OpenOptions) *Log {
 	own.Disk, l.env = &checkedDisk{Disk: own.Disk, dir: o.home, relinker: &l.relinker}, &own
 	l.pipeline.init(l)
 	l.commit.init(l)
-	l.relinker.log = l
+	l.relinker.log, l.corruption.log, l.checkpoint.log, l.snapshots.log = l, l, l, l
+	l.syncer.log, l.roller.log, l.truncator.log, l.rebuilder.log = l, l, l, l
 	l.upkeep.log, l.retention.log, l.inspector.log, l.manifest.log = l, l, l, l
 	l.fresh.age = time.Duration(e.Buggify.Threshold("storage/fresh-seconds", freshSeconds)) * time.Second
 	return l
@@ -241,18 +229,18 @@ func (l *Log) Epochs() []EpochEntry { return slices.Clone(l.epochs.entries) }
 // appends. The checkpoint gets the epoch only when it has a batch; see epochcheckpoint.go.
 func (l *Log) AssignEpoch(epoch int32, start int64) {
 	if l.down() == nil && l.epochs.assign(epoch, start) {
-		l.epochsBehind = true // a start forgets an epoch without batches in any case
+		l.checkpoint.isBehind = true // a start forgets an epoch without batches in any case
 	}
 }
 
 // IsRebuilding reports whether the producer states are being read back from the disk, after a truncation.
 // That includes the wait for the repair of batches that they need.
 func (l *Log) IsRebuilding() bool {
-	return l.rebuilding || l.incomplete.is && !l.incomplete.isAccepted
+	return l.rebuilder.isRunning || l.incomplete.is && !l.incomplete.isAccepted
 }
 
 // IsTruncating reports whether the files have still more than the log, which was truncated.
-func (l *Log) IsTruncating() bool { return l.truncating > 0 }
+func (l *Log) IsTruncating() bool { return l.truncator.pending > 0 }
 
 // IsMoving reports whether the log is taking the place of another one: its directory does not have the partition's name yet.
 func (l *Log) IsMoving() bool { return l.moving }

@@ -241,7 +241,7 @@ func (l *Log) saved() saved {
 	covered := l.checkpoint.covered
 	// Recovery also keeps a corrupt batch whose last offset is the recovery point.
 	recoveryPoint := min(l.recoveryPoint, max(0, covered(l.recoveryPoint+1)-1))
-	s := saved{recoveryPoint, covered(l.durableStart()), l.highWatermark, l.CleanedUpTo(), 0}
+	s := saved{recoveryPoint, covered(l.syncer.durableStart()), l.highWatermark, l.CleanedUpTo(), 0}
 	s.generation = l.manifest.checkpointed()
 	if l.logStart <= l.segments.first().base && !l.tier.isPossible {
 		s.logStart = 0

@@ -11,9 +11,10 @@ package storage
 //  3. The log looks complete, so it may be elected. It appends a retry of the batch at 64 again.
 
 // durableStart is the highest log start that a checkpoint may have.
-func (l *Log) durableStart() int64 {
+func (y *syncer) durableStart() int64 {
+	l := y.log
 	settled := l.active.base
-	for _, s := range l.unsettled {
+	for _, s := range l.roller.unsettled {
 		settled = min(settled, s.seg.base)
 	}
 	return min(l.logStart, max(l.synced, settled))
@@ -21,15 +22,16 @@ func (l *Log) durableStart() int64 {
 
 // syncStart has the active segment fsynced behind the appends if the log start has passed batches
 // of it that are not durable. Their roll does that for the other segments.
-func (l *Log) syncStart() {
-	if l.home == nil || l.down() != nil || l.syncingStart ||
+func (y *syncer) syncStart() {
+	l := y.log
+	if l.home == nil || l.down() != nil || y.syncingStart ||
 		l.logStart <= max(l.synced, l.active.base) {
 		return
 	}
-	l.syncingStart = true
-	l.upkeep.queue("sync log start", l.syncWritten, func(err error) {
-		if l.syncingStart = false; err == nil { // an error fails the log
-			l.syncStart()
+	y.syncingStart = true
+	l.upkeep.queue("sync log start", y.syncWritten, func(err error) {
+		if y.syncingStart = false; err == nil { // an error fails the log
+			y.syncStart()
 		}
 	})
 }

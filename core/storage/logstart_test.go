@@ -161,7 +161,7 @@ func TestLogStartIsSyncedOnAFullDisk(t *testing.T) {
 
 func TestLogStartIsSyncedAfterARollThatWaitsForSpace(t *testing.T) {
 	s := newStartScene(t)
-	s.log.roll()
+	s.log.roller.roll()
 	s.must("roll", s.log.pipeline.await)
 	s.fill() // before the old segment has its indexes
 	s.log.AdvanceLogStart(4)
@@ -183,8 +183,8 @@ func TestAFailedSyncOfTheLogStartIsNotRepeated(t *testing.T) {
 		s.idle()
 		s.log.AdvanceLogStart(4)
 		s.idle()
-		if s.expect(1, 1); s.reports != 1 || s.log.syncingStart {
-			t.Fatalf("%v: %d reports, still syncing %t", cause, s.reports, s.log.syncingStart)
+		if s.expect(1, 1); s.reports != 1 || s.log.syncer.syncingStart {
+			t.Fatalf("%v: %d reports, still syncing %t", cause, s.reports, s.log.syncer.syncingStart)
 		}
 		s.disk.FailSyncs(nil)
 		s.expectAfterPowerLoss(0)

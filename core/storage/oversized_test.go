@@ -79,7 +79,7 @@ func TestABatchThatNoDecoderCanReadStaysWithLaterTombstones(t *testing.T) {
 	if got := n.keys(l); got != "1:a 2:gap 3:b 4:b 6:c" || !n.wasOversized("keeps it whole") {
 		t.Errorf("the log has %s", got)
 	}
-	if l.CleanedUpTo() != 1 || l.rewriter.isUncleanable || len(l.corruptSegments()) > 0 {
+	if l.CleanedUpTo() != 1 || l.rewriter.isUncleanable || len(l.corruption.current()) > 0 {
 		t.Errorf("cleaned up to %d, uncleanable %t", l.CleanedUpTo(), l.rewriter.isUncleanable)
 	}
 	latest := n.content(l)[0].MaxTimestamp()

@@ -110,9 +110,9 @@ func TestAFollowerOfAFullDiskIsRefused(t *testing.T) {
 func TestALogThatWaitsForSpaceCanBeDeleted(t *testing.T) {
 	for name, begin := range map[string]func(n *node, l *Log){ // order: cases are independent
 		"append":       func(n *node, l *Log) { n.lead(l, batch(0, 0, 1, 100, 1), 0, nil) },
-		"epochs":       func(_ *node, l *Log) { l.AssignEpoch(5, l.NextOffset()); l.queueEpochs() },
-		"roll":         func(_ *node, l *Log) { l.roll() },
-		"append, roll": func(n *node, l *Log) { n.lead(l, batch(0, 0, 1, 100, 1), 0, nil); l.roll() },
+		"epochs":       func(_ *node, l *Log) { l.AssignEpoch(5, l.NextOffset()); l.checkpoint.queue() },
+		"roll":         func(_ *node, l *Log) { l.roller.roll() },
+		"append, roll": func(n *node, l *Log) { n.lead(l, batch(0, 0, 1, 100, 1), 0, nil); l.roller.roll() },
 		"clean": func(n *node, l *Log) {
 			cfg := DefaultCleanerConfig()
 			dirtyRangeOf(l).clean(&cfg, func() {})

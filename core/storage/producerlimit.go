@@ -11,7 +11,8 @@ import (
 
 // KnowsProducer reports whether a batch of a producer takes no further entry.
 func (l *Log) KnowsProducer(id int64) bool {
-	return l.producers.states[id] != nil || l.producers.verifications[id] != nil || l.rebuilding
+	return l.producers.states[id] != nil || l.producers.verifications[id] != nil ||
+		l.rebuilder.isRunning
 }
 
 func (s *producers) weight() int64 {
@@ -22,7 +23,8 @@ func (s *producers) weight() int64 {
 func (m *Manager) weighProducers() (bytes int64) {
 	for _, tree := range []logTree{m.logs, m.futures} {
 		tree.Ascend(func(l *Log) bool {
-			bytes += l.producers.weight() + int64(len(l.remembered))*statelimit.ProducerBytes
+			bytes += l.producers.weight()
+			bytes += int64(len(l.rebuilder.remembered)) * statelimit.ProducerBytes
 			return true
 		})
 	}
@@ -59,32 +61,34 @@ func (l *Log) expireProducers() {
 	expired := was - s.weight()
 	s.forgotten += expired
 	if l.env.State.Forget(expired) && s.forgotten > 0 && l.isSteady() && !l.isFull() {
-		l.renewSnapshot()
+		l.snapshots.renew()
 	}
 }
 
-// renewSnapshot replaces the producer states from which a restart would begin.
-func (l *Log) renewSnapshot() {
+// renew replaces the producer states from which a restart would begin.
+func (f *snapshotFiles) renew() {
+	l := f.log
 	if l.active.size > 0 {
-		l.roll()
+		l.roller.roll()
 		return
 	}
-	if len(l.unsettled) > 0 {
+	if len(l.roller.unsettled) > 0 {
 		return // the last roll has not written its snapshot yet
 	}
-	j, offset, content := newJob(l, nil, samePositions), l.active.base, l.takeSnapshot()
-	l.noteSnapshot()
+	j, offset, content := newJob(l, nil, samePositions), l.active.base, f.take()
+	f.noteTaken()
 	l.upkeep.queue("renew snapshot", func(done func(error)) {
 		if j.isStale() {
 			done(nil)
 			return
 		}
-		l.saveSnapshot(offset, content, done)
+		f.save(offset, content, done)
 	}, nil)
 }
 
-// noteSnapshot says that a restart will not meet the producers that have expired so far.
-func (l *Log) noteSnapshot() {
+// noteTaken says that a restart will not meet the producers that have expired so far.
+func (f *snapshotFiles) noteTaken() {
+	l := f.log
 	l.env.State.Forget(-l.producers.forgotten)
 	l.producers.forgotten = 0
 }

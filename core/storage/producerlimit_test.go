@@ -27,7 +27,7 @@ func TestARestartDoesNotLoadTheProducersThatHaveExpired(t *testing.T) {
 		n.world.RunUntil(n.world.Now().Add(time.Second))
 		var replayed producers
 		n.must("replay", func(done func(error)) {
-			l.loadProducers(l.next, l.next, nil, func(p producers, err error) {
+			l.rebuilder.load(l.next, l.next, nil, func(p producers, err error) {
 				replayed = p
 				done(err)
 			})

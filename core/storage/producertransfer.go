@@ -17,12 +17,12 @@ const snapshotPause = 5 * time.Millisecond
 // LacksProducers reports whether the log is empty after an offset above 0, and has no record of the
 // producers before that offset.
 func (l *Log) LacksProducers() bool {
-	return l.isBare() && !slices.Contains(l.snapshots, l.next)
+	return l.isBare() && !slices.Contains(l.snapshots.offsets, l.next)
 }
 
 func (l *Log) isBare() bool {
 	return l.keepProducers && l.next > 0 && l.next == l.segments.first().base &&
-		l.producers.isEmpty() && !l.rebuilding
+		l.producers.isEmpty() && !l.rebuilder.isRunning
 }
 
 // AdoptProducers gives an empty log the producers of a snapshot. It ignores a snapshot that does
@@ -36,7 +36,7 @@ func (l *Log) AdoptProducers(snapshot []byte) {
 	l.producers.load(all)
 	l.countProducers(0)
 	l.pipeline.queueAlone("adopt producers", func(next func(error)) {
-		l.saveSnapshot(offset, content, next)
+		l.snapshots.save(offset, content, next)
 	}, func(error) {}) // the log reports a failure itself
 }
 
@@ -60,14 +60,14 @@ func (l *Log) ProducerSnapshotAt(offset int64, done func(snapshot []byte, err er
 	}
 	first := l.segments.first().base
 	replay := func(next func(error)) {
-		l.beginReplay(&p, offset, func(err error) {
+		l.rebuilder.beginReplay(&p, offset, func(err error) {
 			if err != nil || j.isStale() || p.replayed.from >= offset {
 				next(err)
 				return
 			}
 			// The offset may lie within a batch, which a walk up to it would take for corrupt.
 			p.replayed.stopAt = offset
-			l.walkProducers(&p, min(l.segmentEnd(l.segments.floor(offset-1)), l.written),
+			l.rebuilder.walkProducers(&p, min(l.segmentEnd(l.segments.floor(offset-1)), l.written),
 				func(b record.Batch) { p.update(b) }, next)
 		})
 	}

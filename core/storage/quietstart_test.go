@@ -40,7 +40,7 @@ func TestEveryCrashStateOfARollOrACloseReportsNoFile(t *testing.T) {
 		torn += strings.Count(casesOf(n, testPartition), "torn-snapshot")
 	}
 	s := storyScene(t)
-	s.eachCrash(func(done func(error)) { s.log.roll(); s.log.Flush(done) }, check)
+	s.eachCrash(func(done func(error)) { s.log.roller.roll(); s.log.Flush(done) }, check)
 	s = storyScene(t)
 	s.must("checkpoint", s.m.Checkpoint)
 	s.eachCrash(s.log.Close, check)

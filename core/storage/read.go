@@ -100,7 +100,7 @@ func (l *Log) checkRead(r *ReadRequest) error {
 	r.Verify = r.Verify || l.needsCopy(r.Offset) ||
 		r.ForConsumer && !l.fresh.has(r.Offset, l.env.Loop.Now())
 	if len(l.corruption.segments) > 0 {
-		return l.avoidCorrupt(r)
+		return l.corruption.avoid(r)
 	}
 	return nil
 }

@@ -8,26 +8,37 @@ import (
 	"github.com/lockstep/lockstep/core/record"
 )
 
-// mustRebuild says whether producer states are void after a truncation, and empties them if so.
-func (l *Log) mustRebuild() bool {
-	if !l.keepProducers || l.producers.isEmpty() && !l.rebuilding && !l.incomplete.is {
+// rebuilder derives a log's producer states from the disk: at the start, after a truncation and
+// after a repair (replay.go).
+type rebuilder struct {
+	log        *Log
+	isRunning  bool            // the states are void until it ends
+	remembered []ProducerState // until then: what was known of them, see recall
+	missed     [][]byte        // copies of the headers (and markers) of batches appended meanwhile
+}
+
+// begin says whether producer states are void after a truncation, and empties them if so.
+func (u *rebuilder) begin() bool {
+	l := u.log
+	if !l.keepProducers || l.producers.isEmpty() && !u.isRunning && !l.incomplete.is {
 		return false
 	}
-	if !l.rebuilding {
-		l.remembered = l.producers.sorted()
+	if !u.isRunning {
+		u.remembered = l.producers.sorted()
 	}
-	l.remembered = knownBelow(l.remembered, l.next)
+	u.remembered = knownBelow(u.remembered, l.next)
 	l.producers.clear()
-	l.rebuilding, l.missed = true, nil
+	u.isRunning, u.missed = true, nil
 	return true
 }
 
-// queueRebuild reads the producer states back from the newest snapshot and the log behind it; what
+// queue reads the producer states back from the newest snapshot and the log behind it; what
 // is appended meanwhile is added at the end. A segment that begins where the log was cut gets a snapshot as if it had been rolled there.
 //
 // Counter-example without that: retention takes the segments before it, and their snapshots. At the next truncation nothing is left from which to
 // read the states back, and a batch that comes again is written again.
-func (l *Log) queueRebuild(done func(error)) {
+func (u *rebuilder) queue(done func(error)) {
+	l := u.log
 	j, upTo := newJob(l, nil, samePositions), l.next
 	l.pipeline.queueAlone("rebuild producers", func(next func(error)) {
 		if j.isStale() {
@@ -38,20 +49,20 @@ func (l *Log) queueRebuild(done func(error)) {
 		if l.incomplete.is {
 			start = min(start, l.incomplete.from) // a later snapshot would not correct the indexes
 		}
-		l.loadProducers(start, upTo, nil, func(p producers, err error) {
+		u.load(start, upTo, nil, func(p producers, err error) {
 			if err != nil || j.isStale() {
 				next(err)
 				return
 			}
-			invariant.Check(l.rebuilding && len(l.producers.states) == 0,
+			invariant.Check(u.isRunning && len(l.producers.states) == 0,
 				"%s: a rebuild replaces live producer state", l.partition)
-			p.recall(l.remembered, max(l.segments.first().base, p.replayed.skippedTo))
+			p.recall(u.remembered, max(l.segments.first().base, p.replayed.skippedTo))
 			var snapshot []byte
 			if l.segments.floor(upTo).base == upTo && p.replayed.isComplete() {
 				snapshot = marshalSnapshot(p.sorted())
 			}
-			reindexed := l.onReplayed(&p.replayed, upTo)
-			l.adoptProducers(p)
+			reindexed := u.onReplayed(&p.replayed, upTo)
+			u.adopt(p)
 			steps(next,
 				func(next func(error)) { l.incomplete.saveMark(l, next) },
 				func(next func(error)) {
@@ -60,7 +71,7 @@ func (l *Log) queueRebuild(done func(error)) {
 					}, next)
 				},
 				func(next func(error)) { l.incomplete.removeMarks(l, next) },
-				func(next func(error)) { l.writeSnapshot(upTo, snapshot, next) },
+				func(next func(error)) { l.snapshots.write(upTo, snapshot, next) },
 				func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
 				l.manifest.save)
 		})
@@ -73,36 +84,39 @@ func (l *Log) queueRebuild(done func(error)) {
 // Counter-example without it: 1. A cut at 2 begins a rebuild. 2. An abort marker is appended at 3,
 // and waits in missed. 3. A cut at 4 begins another rebuild, which replays the marker but takes it
 // for indexed. 4. read_committed consumers get the aborted records.
-func (l *Log) reindexMissed() {
-	if len(l.missed) == 0 {
+func (u *rebuilder) reindexMissed() {
+	l := u.log
+	if len(u.missed) == 0 {
 		return
 	}
-	x, from := &l.incomplete, record.Batch(l.missed[0]).BaseOffset()
+	x, from := &l.incomplete, record.Batch(u.missed[0]).BaseOffset()
 	if from < l.next && (!x.is || from < x.from) {
 		x.is, x.from = true, from
 	}
 }
 
-func (l *Log) adoptProducers(p producers) {
+func (u *rebuilder) adopt(p producers) {
+	l := u.log
 	p.guards = l.producers.guards // none is given twice
 	p.forgotten = l.producers.forgotten
 	l.env.State.Main(statelimit.Producers).Touch()
-	l.producers, l.rebuilding = p, false
-	for _, b := range l.missed {
+	l.producers, u.isRunning = p, false
+	for _, b := range u.missed {
 		l.applyToProducers(b)
 	}
-	l.missed, l.remembered = nil, nil
+	u.missed, u.remembered = nil, nil
 	if l.env.Buggify.Costly() {
 		l.checkDerived()
 	}
 }
 
-// loadProducers derives the producer states at offset upTo from the disk: those of the last readable
+// load derives the producer states at offset upTo from the disk: those of the last readable
 // snapshot that is not beyond start, and the batches from there on, whose aborted transactions it tells of. start is not beyond
 // the high watermark: a snapshot does not have the transactions that ended, which stay unstable until their markers are replicated.
-func (l *Log) loadProducers(start, upTo int64, aborted func(AbortedTxn), done func(producers, error)) {
+func (u *rebuilder) load(start, upTo int64, aborted func(AbortedTxn), done func(producers, error)) {
+	l := u.log
 	p := producers{states: map[int64]*ProducerState{}}
-	l.beginReplay(&p, start, func(err error) {
+	u.beginReplay(&p, start, func(err error) {
 		if err != nil {
 			done(p, err)
 			return
@@ -111,7 +125,7 @@ func (l *Log) loadProducers(start, upTo int64, aborted func(AbortedTxn), done fu
 		if l.env.MayExpire() {
 			p.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
 		}
-		l.walkProducers(&p, upTo, func(b record.Batch) {
+		u.walkProducers(&p, upTo, func(b record.Batch) {
 			t, ok := p.update(b)
 			if ok && aborted != nil {
 				aborted(t)
@@ -122,7 +136,7 @@ func (l *Log) loadProducers(start, upTo int64, aborted func(AbortedTxn), done fu
 		}, func(err error) {
 			if err == nil && l.segments.first().base != first { // segments went meanwhile, perhaps unread
 				invariant.Check(aborted == nil, "%s: segments are deleted while it opens", l.partition)
-				l.loadProducers(start, upTo, nil, done)
+				u.load(start, upTo, nil, done)
 				return
 			}
 			done(p, err)
@@ -131,8 +145,9 @@ func (l *Log) loadProducers(start, upTo int64, aborted func(AbortedTxn), done fu
 }
 
 // beginReplay gives p the last snapshot up to an offset, and the offset from which to walk.
-func (l *Log) beginReplay(p *producers, upTo int64, done func(error)) {
-	l.loadSnapshot(upTo, func(from int64, all []ProducerState, err error) {
+func (u *rebuilder) beginReplay(p *producers, upTo int64, done func(error)) {
+	l := u.log
+	l.snapshots.load(upTo, func(from int64, all []ProducerState, err error) {
 		p.load(all)
 		// A full disk did not wait, or a crash came before the snapshot was deleted as well.
 		if first := l.segments.first().base; from < first {
@@ -141,27 +156,6 @@ func (l *Log) beginReplay(p *producers, upTo int64, done func(error)) {
 		}
 		p.replayed.from = from
 		done(err)
-	})
-}
-
-// loadSnapshot reads the last good snapshot that is not beyond upTo, and its offset; without one the log's first base.
-func (l *Log) loadSnapshot(upTo int64, done func(from int64, all []ProducerState, err error)) {
-	at := int64(-1)
-	for _, s := range l.snapshots {
-		if s <= upTo {
-			at = s
-		}
-	}
-	if at < 0 {
-		done(l.segments.first().base, nil, nil)
-		return
-	}
-	l.readSnapshot(at, func(content []byte, all []ProducerState, err error) {
-		if err == nil && content == nil {
-			l.loadSnapshot(upTo, done)
-			return
-		}
-		done(at, all, err)
 	})
 }
 

@@ -193,7 +193,7 @@ func (p *opener) adoptWalk(g *segment, w *walkedSegment, kept *recovery.Kept) {
 	if len(ranges) > 0 {
 		g.guessTime(int64(kept.End), latestMs)
 		g.bypassesCache = true
-		l.setCorrupt(g, ranges)
+		l.corruption.set(g, ranges)
 	}
 	if kept.WritesIndex {
 		g.seal()
@@ -250,12 +250,12 @@ func (p *opener) begin(next func(error)) {
 		next(nil)
 		return
 	}
-	gone := l.dropSegments(0)
+	gone := l.truncator.dropSegments(0)
 	slices.Reverse(gone)
 	l.recent.releaseAll()
 	isOutdated := func(at int64) bool { return at < l.next } // it lacks the batches that are lost
 	steps(next,
-		func(next func(error)) { l.removeSnapshots(isOutdated, next) },
+		func(next func(error)) { l.snapshots.remove(isOutdated, next) },
 		func(next func(error)) { p.saveAll(gone, next) },
 		func(next func(error)) { l.removeSegments(gone, next) },
 		p.beginSegment)
@@ -264,7 +264,7 @@ func (p *opener) begin(next func(error)) {
 // beginSegment creates the active segment at the log's next offset, durably.
 func (p *opener) beginSegment(next func(error)) {
 	l := p.log
-	l.activate(newSegment(l.next, l.env.Loop.UnixMilli()))
+	l.roller.activate(newSegment(l.next, l.env.Loop.UnixMilli()))
 	steps(next,
 		func(next func(error)) { l.openSegment(l.active, next) },
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
@@ -281,22 +281,23 @@ func (p *opener) bound(next func(error)) {
 		l.logStart = p.o.LogStartOffset
 	}
 	l.endAt(l.next)
-	l.recoveryPoint = l.settledTo()
+	l.recoveryPoint = l.syncer.settledTo()
 	l.cleaned = min(l.cleaned, l.next)
 	l.epochs.truncateFromStart(l.logStart)
 	l.epochs.truncateFromEnd(l.next)
 	l.checkpoint.last, l.openedEnd = (&epochCache{stored}).latest(), l.next
-	l.epochsBehind = stored == nil || !slices.Equal(l.epochs.entries, stored)
-	if !l.epochsBehind || !p.plan.RewritesEpochs { // entries too many are no harm before a batch
+	l.checkpoint.isBehind = stored == nil || !slices.Equal(l.epochs.entries, stored)
+	// Entries too many are no harm before a batch.
+	if !l.checkpoint.isBehind || !p.plan.RewritesEpochs {
 		next(nil)
 		return
 	}
-	l.epochsBehind = false
+	l.checkpoint.isBehind = false
 	if p.deferEpochs(stored) {
 		next(nil)
 		return
 	}
-	l.writeEpochs(next)
+	l.checkpoint.write(next)
 }
 
 // settle makes what was recovered durable: replication counts it from here on.
@@ -304,12 +305,12 @@ func (p *opener) settle(next func(error)) {
 	l := p.log
 	tail := func(at int64) bool { return at > l.next }
 	if p.plan.IsTrusted || p.found.IsNew {
-		l.removeSnapshots(tail, next)
+		l.snapshots.remove(tail, next)
 		return
 	}
 	all := l.segments.from(l.segments.floorOrFirst(int64(p.plan.SyncFrom)).base)
 	steps(next,
-		func(next func(error)) { l.removeSnapshots(tail, next) },
+		func(next func(error)) { l.snapshots.remove(tail, next) },
 		func(next func(error)) {
 			sequence(len(all), func(i int, next func(error)) { all[i].file.Sync(next) }, next)
 		},
@@ -324,15 +325,15 @@ func (p *opener) loadProducers(next func(error)) {
 		return
 	}
 	start := min(reindex, max(p.o.HighWatermark, l.localStart), l.next)
-	l.loadProducers(start, l.next, p.keepAborted, func(s producers, err error) {
-		l.onReplayed(&s.replayed, min(reindex, l.next))
+	l.rebuilder.load(start, l.next, p.keepAborted, func(s producers, err error) {
+		l.rebuilder.onReplayed(&s.replayed, min(reindex, l.next))
 		if l.producers = s; err != nil {
 			next(err)
 			return
 		}
 		l.countProducers(0)
 		l.expireAborts()
-		l.settleSnapshots(reindex, next)
+		l.snapshots.settle(reindex, next)
 	})
 }
 
@@ -359,7 +360,7 @@ func (p *opener) finish(next func(error)) {
 	l, plan := p.log, &p.plan
 	l.checkOrder()
 	if l.checkpoint.covered(l.next) < l.next {
-		l.writeEpochsSoon()
+		l.checkpoint.writeSoon()
 	}
 	l.setAside, l.shortened = p.aside.records, plan.IsShortened
 	p.tellAside()
@@ -368,7 +369,7 @@ func (p *opener) finish(next func(error)) {
 	for _, g := range p.suspects {
 		l.inspector.suspect(g)
 	}
-	hasSnapshot := !l.keepProducers || slices.Contains(l.snapshots, l.next)
+	hasSnapshot := !l.keepProducers || slices.Contains(l.snapshots.offsets, l.next)
 	l.settled = plan.IsTrusted && plan.Lost == 0 && hasSnapshot
 	l.env.Event.Emit(&event.Event{
 		Kind: event.Recovered, Partition: l.partition, TopicID: l.topicID, Peer: -1,

@@ -91,11 +91,12 @@ func (absentFile) Close() {}
 func (r *logReader) read(names fileNames, done func(error)) {
 	l, o := r.log, r.o
 	r.names = names
-	l.snapshots, l.incomplete.marks = names.offsets(snapshotSuffix), names.offsets(reindexSuffix)
+	l.snapshots.offsets = names.offsets(snapshotSuffix)
+	l.incomplete.marks = names.offsets(reindexSuffix)
 	r.found = recovery.Findings{
 		IsNew: len(r.names) == 0, IsMetadata: l.partition == event.MetadataPartition,
 		MayBeTiered:  l.tier.isPossible,
-		Snapshots:    convert[recovery.Offset](l.snapshots),
+		Snapshots:    convert[recovery.Offset](l.snapshots.offsets),
 		ReindexMarks: convert[recovery.Offset](l.incomplete.marks),
 		Marks: recovery.Marks{
 			IsClean: o.Clean, IsListed: l.home != nil && l.home.closedSums[l.partition] != 0,

@@ -39,7 +39,7 @@ type repair struct {
 // repaired ranges and the first error, and may run before Repair returns. The caller repeats it
 // while CorruptRanges has any.
 func (l *Log) Repair(source RepairSource, done func(repaired int, err error)) {
-	all := slices.Clone(l.corruptSegments())
+	all := slices.Clone(l.corruption.current())
 	var failed error
 	repaired := 0
 	sequence(len(all), func(i int, next func(error)) {
@@ -113,7 +113,7 @@ func (r *repair) findCopies(done func(error)) {
 func (r *repair) closeSegment(done func(error)) {
 	l := r.log
 	if r.seg == l.active && l.isSteady() && !l.isFull() {
-		l.roll()
+		l.roller.roll()
 	}
 	nothing := func(next func(error)) { next(nil) }
 	steps(r.step(done),

@@ -638,7 +638,7 @@ func TestRepairThatOmitsADeletedMarkerLeavesNoTransactionOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.must("replay", func(done func(error)) {
-		r.l.loadProducers(0, 3, nil, func(p producers, err error) {
+		r.l.rebuilder.load(0, 3, nil, func(p producers, err error) {
 			if all := p.sorted(); len(all) != 1 || all[0].TxnFirstOffset != -1 {
 				t.Errorf("the producers are %+v", all)
 			}

@@ -188,7 +188,7 @@ func (r *replacement) finishSwap(done func(error)) {
 			r.made.stored, r.made.named = true, true
 			l.countIndex(r.made)
 			l.dropOldIndexes()
-			l.removeSnapshots(isInner, next)
+			l.snapshots.remove(isInner, next)
 		},
 		l.manifest.save)
 }

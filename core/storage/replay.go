@@ -41,7 +41,10 @@ func (l *Log) AcceptIncompleteProducers(isAccepted bool) { l.incomplete.isAccept
 // walkProducers is walk for the replay of p. A repair leaves a gap for corrupt batches below the
 // log start offset. A marker may have been there, so no transaction stays open across such a gap.
 // Compaction makes gaps too, but it keeps the markers that a replay needs.
-func (l *Log) walkProducers(p *producers, upTo int64, visit func(record.Batch), done func(error)) {
+func (u *rebuilder) walkProducers(
+	p *producers, upTo int64, visit func(record.Batch), done func(error),
+) {
+	l := u.log
 	r := &p.replayed
 	next := r.from
 	reach := func(offset int64) {
@@ -49,7 +52,7 @@ func (l *Log) walkProducers(p *producers, upTo int64, visit func(record.Batch), 
 			p.forgetOpen()
 		}
 	}
-	l.walk(r, upTo, func(b record.Batch) {
+	u.walk(r, upTo, func(b record.Batch) {
 		reach(b.BaseOffset())
 		next = b.NextOffset()
 		visit(b)
@@ -60,7 +63,8 @@ func (l *Log) walkProducers(p *producers, upTo int64, visit func(record.Batch), 
 }
 
 // walk visits the valid batches on disk that lie in [r.from, upTo), in order.
-func (l *Log) walk(r *replay, upTo int64, visit func(b record.Batch), done func(error)) {
+func (u *rebuilder) walk(r *replay, upTo int64, visit func(b record.Batch), done func(error)) {
+	l := u.log
 	if r.from >= upTo {
 		done(nil)
 		return
@@ -157,7 +161,8 @@ func (w *segmentReplay) skip(r scanResult, done func(error)) {
 
 // onReplayed takes the result of a replay up to an offset. The first complete one after an
 // incomplete one corrects the transaction indexes, and returns the segments whose files are stale.
-func (l *Log) onReplayed(r *replay, upTo int64) (stale []*segment) {
+func (u *rebuilder) onReplayed(r *replay, upTo int64) (stale []*segment) {
+	l := u.log
 	x := &l.incomplete
 	if !x.is || upTo < x.from {
 		x.from = upTo
@@ -179,12 +184,13 @@ func (l *Log) onReplayed(r *replay, upTo int64) (stale []*segment) {
 		x.backoff = 0
 	}
 	x.is, r.aborted = !r.isComplete(), nil
-	l.replayAfterRepair()
+	u.replayAfterRepair()
 	return stale
 }
 
 // replayAfterRepair derives incomplete producer states again once the log has no corrupt range.
-func (l *Log) replayAfterRepair() {
+func (u *rebuilder) replayAfterRepair() {
+	l := u.log
 	x := &l.incomplete
 	if !x.is || x.isWatched || l.down() != nil {
 		return
@@ -193,12 +199,12 @@ func (l *Log) replayAfterRepair() {
 	l.env.Loop.AfterFunc(x.backoff, func() {
 		l.inspector.whenIdle(func() {
 			x.isWatched = false
-			if x.is && len(l.corruptSegments()) == 0 && l.isSteady() && !l.IsRewriting() &&
-				l.mustRebuild() {
+			if x.is && len(l.corruption.current()) == 0 && l.isSteady() && !l.IsRewriting() &&
+				u.begin() {
 				x.backoff = min(2*x.backoff+inspectionRetry, time.Minute)
-				l.queueRebuild(nil)
+				u.queue(nil)
 			}
-			l.replayAfterRepair()
+			u.replayAfterRepair()
 		})
 	})
 }

@@ -37,7 +37,7 @@ func (l *Log) StartAfterRemote(s RemoteState, done func(error)) error {
 	}
 	o, err := s.parse()
 	if err == nil {
-		l.restart(o, done)
+		l.truncator.restart(o, done)
 	}
 	return err
 }
@@ -83,49 +83,47 @@ func checkBelow(all []ProducerState, end int64) error {
 // old segments go first, and the new one comes last, when its epochs, producers and log start are
 // durable. A crash in between leaves an empty log at the old or the new log start.
 // A higher old log start keeps the old epochs: see saveLoweredStart.
-func (l *Log) restart(o origin, done func(error)) {
+func (t *truncator) restart(o origin, done func(error)) {
+	l := t.log
 	invariant.Check(l.tier.isPossible && o.logStart <= o.end,
 		"%s: restart at %d with log start %d", l.partition, o.end, o.logStart)
 	l.tier.before, l.tier.savedStart = l.saved(), -1
 	l.tier.restarts++
-	c := l.forgetAll(o)
+	c := t.forgetAll(o)
 	l.checkOrder()
 	l.pipeline.queueAlone("truncate fully", func(next func(error)) {
-		steps(func(err error) { l.endTruncation(err); next(err) },
+		steps(func(err error) { t.end(err); next(err) },
 			l.manifest.save,
 			func(next func(error)) { l.removeSegments(c.removed, next) },
-			func(next func(error)) { l.removeSnapshots(func(int64) bool { return true }, next) },
+			func(next func(error)) { l.snapshots.remove(func(int64) bool { return true }, next) },
 			func(next func(error)) { l.incomplete.removeMarks(l, next) },
-			l.lowerStartOfRestart,
-			l.writeEpochsOfRestart,
-			func(next func(error)) { l.writeSnapshot(o.end, o.snapshot, next) },
+			t.lowerStartOfRestart,
+			// A later restart has replaced the epochs in memory, but has also removed their segment.
+			func(next func(error)) { l.checkpoint.writeFile(l.epochs, next) },
+			func(next func(error)) { l.snapshots.write(o.end, o.snapshot, next) },
 			func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
 			func(next func(error)) { l.tier.restarts--; l.saveCheckpoints(next) },
-			func(next func(error)) { l.openFresh(c.fresh, next) },
+			func(next func(error)) { t.openFresh(c.fresh, next) },
 			l.manifest.save)
 	}, done)
 }
 
 // lowerStartOfRestart is saveLoweredStart for a restart, when no segment is left. A later restart
 // may lower the log start again meanwhile.
-func (l *Log) lowerStartOfRestart(done func(error)) {
+func (t *truncator) lowerStartOfRestart(done func(error)) {
+	l := t.log
 	if l.home == nil || l.tier.before.logStart <= l.logStart {
 		done(nil)
 		return
 	}
 	l.tier.before.logStart = l.logStart
-	steps(done, l.home.save, l.lowerStartOfRestart)
-}
-
-// writeEpochsOfRestart writes the epochs when no segment is left. A later restart has replaced
-// them in memory, but it has also removed the segment that they were for.
-func (l *Log) writeEpochsOfRestart(done func(error)) {
-	l.writeEpochFile(l.epochs, done)
+	steps(done, l.home.save, t.lowerStartOfRestart)
 }
 
 // emptyFile removes all batches and indexes of a tiered log's only segment; nil is none. Its file
 // stays, because only that name says where the remote part ends.
-func (l *Log) emptyFile(g *segment, done func(error)) {
+func (t *truncator) emptyFile(g *segment, done func(error)) {
+	l := t.log
 	if g == nil || g.file == nil {
 		done(nil)
 		return

@@ -18,13 +18,13 @@ func (l *Log) AdvanceLogStart(offset int64) {
 		return
 	}
 	if l.checkpoint.covered(offset) < offset {
-		l.queueDeferredEpochs(nil)
+		l.checkpoint.queueDeferred(nil)
 	}
 	l.logStart, l.localStart = offset, max(l.localStart, offset)
 	l.epochs.truncateFromStart(offset)
 	l.emit(event.LogStartMoved, offset)
 	l.changed()
-	l.syncStart()
+	l.syncer.syncStart()
 }
 
 // DeleteOldSegments removes the segments that retention or the log start offset no longer keep: whole ones, oldest
@@ -64,7 +64,7 @@ func (r *retention) run(limit int64, done func(error)) {
 		return
 	}
 	l.countSegments()
-	if l.rebuilding && !l.isFull() {
+	if l.rebuilder.isRunning && !l.isFull() {
 		r.deleteWhenRebuilt(limit, done)
 		return
 	}
@@ -119,8 +119,9 @@ func (r *retention) missingSnapshots(segments []*segment) (ends []int64) {
 	l := r.log
 	for _, g := range segments {
 		end := l.segmentEnd(g)
-		_, has := slices.BinarySearch(l.snapshots, end)
-		has = has || slices.Contains(l.unsettled, settling{seg: g, end: end, hasSnapshot: true})
+		_, has := slices.BinarySearch(l.snapshots.offsets, end)
+		rolled := settling{seg: g, end: end, hasSnapshot: true}
+		has = has || slices.Contains(l.roller.unsettled, rolled)
 		if !has && l.keepProducers && g != l.active {
 			ends = append(ends, end)
 		}
@@ -128,10 +129,10 @@ func (r *retention) missingSnapshots(segments []*segment) (ends []int64) {
 	return ends
 }
 
-// ensureSnapshots calls snapshotAt for each offset, and stops at the first error.
+// ensureSnapshots looks up the snapshot at each offset, and stops at the first error.
 func (r *retention) ensureSnapshots(offsets []int64, done func(error)) {
 	sequence(len(offsets), func(i int, next func(error)) {
-		r.log.snapshotAt(offsets[i], func(_ []byte, err error) { next(err) })
+		r.log.snapshots.lookUp(offsets[i], func(_ []byte, err error) { next(err) })
 	}, done)
 }
 
@@ -141,7 +142,7 @@ func (r *retention) deleteOldest(gone []*segment, done func(error)) {
 		return
 	}
 	if gone[len(gone)-1] == r.log.active {
-		r.log.roll()
+		r.log.roller.roll()
 	}
 	r.queueDeletion(r.dropOldest(gone), gone, done)
 }
@@ -201,7 +202,7 @@ func (r *retention) detach(gone []*segment) (end int64) {
 // once another one has begun.
 func (r *retention) storedOf(gone []*segment) []*segment {
 	for i, g := range gone {
-		if g == r.log.active || !g.stored || g.cuts > 0 || r.log.isUnsettled(g) {
+		if g == r.log.active || !g.stored || g.cuts > 0 || r.log.roller.isUnsettled(g) {
 			return gone[:i]
 		}
 	}
@@ -224,7 +225,9 @@ func (r *retention) deleteBelow(start int64, gone []*segment, done func(error)) 
 	}
 	steps(end,
 		func(next func(error)) { l.removeSegments(gone, next) },
-		func(next func(error)) { l.removeSnapshots(func(at int64) bool { return at < start }, next) })
+		func(next func(error)) {
+			l.snapshots.remove(func(at int64) bool { return at < start }, next)
+		})
 }
 
 // deletable is the oldest segments up to limit that need not stay, oldest first.

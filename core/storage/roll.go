@@ -1,15 +1,24 @@
 package storage
 
 import (
+	"math/rand/v2"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 )
 
 // indexesKept is how many inactive segments keep their indexes in memory.
 const indexesKept = 4
+
+// roller begins a log's segments, and settles those that take no more batches.
+type roller struct {
+	log       *Log
+	unsettled []settling // oldest first
+	jitter    *rand.Rand // of segment.jitter.ms; made at its first use
+}
 
 // settling is a segment that takes no more batches and is not settled yet.
 type settling struct {
@@ -19,23 +28,31 @@ type settling struct {
 	hasSnapshot bool // the roll has taken one, which settle writes
 }
 
+func (r *roller) isDue(b record.Batch) bool {
+	l := r.log
+	return l.active.limit > 0 && l.active.size >= l.active.limit ||
+		l.active.shouldRoll(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), l.env.Loop.UnixMilli(), &l.config) &&
+			!r.postpones(b)
+}
+
 // roll begins a new segment at the next offset. Appends go on as soon as its file is there: the old one is settled behind them, so the
 // last segments, not the last alone, may have bytes that a power loss takes away.
-func (l *Log) roll() {
+func (r *roller) roll() {
+	l := r.log
 	if l.env.Buggify.Costly() {
 		l.checkDerived()
 	}
-	l.queueDeferredEpochs(nil)
+	l.checkpoint.queueDeferred(nil)
 	old := l.active
 	old.seal()
 	old.stored = false
-	l.activate(newSegment(l.next, l.env.Loop.UnixMilli()))
-	seg, snapshot := l.active, l.takeSnapshot()
-	l.noteSnapshot()
-	l.unsettled = append(l.unsettled, settling{old, seg.base, snapshot != nil})
+	r.activate(newSegment(l.next, l.env.Loop.UnixMilli()))
+	seg, snapshot := l.active, l.snapshots.take()
+	l.snapshots.noteTaken()
+	r.unsettled = append(r.unsettled, settling{old, seg.base, snapshot != nil})
 	l.pipeline.queueTask("roll", func(done func(error)) {
-		l.openNext(seg, func(err error) {
-			l.upkeep.queue("settle", func(done func(error)) { l.settle(old, seg, snapshot, done) }, nil)
+		r.openNext(seg, func(err error) {
+			l.upkeep.queue("settle", func(done func(error)) { r.settle(old, seg, snapshot, done) }, nil)
 			l.upkeep.catchUp(func() { done(err) })
 		})
 	}, nil)
@@ -43,61 +60,65 @@ func (l *Log) roll() {
 }
 
 // openNext makes the file of a new segment, unless a truncation has taken it meanwhile.
-func (l *Log) openNext(seg *segment, done func(error)) {
+func (r *roller) openNext(seg *segment, done func(error)) {
 	if seg.removed {
 		done(nil)
 		return
 	}
-	l.openSegment(seg, done)
+	r.log.openSegment(seg, done)
 }
 
 // settle makes all durable of a segment that seg follows: its batches, its indexes, and the producers' states at its end. Then
 // recovery need not look at it again.
-func (l *Log) settle(old, seg *segment, snapshot []byte, done func(error)) {
+func (r *roller) settle(old, seg *segment, snapshot []byte, done func(error)) {
+	l := r.log
 	j := newJob(l, old, samePositions)
 	if seg.removed {
 		snapshot = nil
 	}
 	steps(done,
-		func(next func(error)) { l.syncSealed(old, next) },
-		func(next func(error)) { l.writeSnapshot(seg.base, snapshot, next) },
+		func(next func(error)) { r.syncSealed(old, next) },
+		func(next func(error)) { l.snapshots.write(seg.base, snapshot, next) },
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
-		func(next func(error)) { l.onSettled(old, seg, j.isStale()); l.manifest.save(next) })
+		func(next func(error)) { r.onSettled(old, seg, j.isStale()); l.manifest.save(next) })
 }
 
 // syncSealed makes a segment and its index files durable. A truncation may have taken it, with its own disk operations waiting behind this.
-func (l *Log) syncSealed(g *segment, done func(error)) {
+func (r *roller) syncSealed(g *segment, done func(error)) {
+	l := r.log
 	if g.removed {
 		done(nil)
 		return
 	}
 	steps(done,
-		func(next func(error)) { l.syncSegment(g, next) },
+		func(next func(error)) { l.syncer.syncSegment(g, next) },
 		func(next func(error)) { l.writeIndexes(g, next) },
 		func(next func(error)) { l.rewriteAborted(g, next) })
 }
 
-func (l *Log) onSettled(old, seg *segment, isStale bool) {
-	l.unsettled = slices.DeleteFunc(l.unsettled, func(s settling) bool { return s.seg == old })
+func (r *roller) onSettled(old, seg *segment, isStale bool) {
+	l := r.log
+	r.unsettled = slices.DeleteFunc(r.unsettled, func(s settling) bool { return s.seg == old })
 	old.named, seg.named = true, seg.file != nil
 	if isStale { // then what lies there now was written since
-		l.noteSynced(l.synced)
-		l.syncStart() // old may be the active segment again
+		l.syncer.noteSynced(l.synced)
+		l.syncer.syncStart() // old may be the active segment again
 		return
 	}
-	l.noteSynced(min(seg.base, l.written))
+	l.syncer.noteSynced(min(seg.base, l.written))
 }
 
 // isUnsettled reports whether a segment that takes no more batches is yet to be settled.
-func (l *Log) isUnsettled(g *segment) bool {
-	return slices.ContainsFunc(l.unsettled, func(s settling) bool { return s.seg == g })
+func (r *roller) isUnsettled(g *segment) bool {
+	return slices.ContainsFunc(r.unsettled, func(s settling) bool { return s.seg == g })
 }
 
 // activate puts a segment at the log's end.
-func (l *Log) activate(seg *segment) {
+func (r *roller) activate(seg *segment) {
+	l := r.log
 	l.segments.tree.ReplaceOrInsert(seg)
 	l.active = seg
-	seg.jitterMs = l.drawJitter()
+	seg.jitterMs = r.drawJitter()
 	if l.env.Buggify.Fires(buggify.TinySegment) {
 		seg.limit = int64(l.env.Buggify.Pick(buggify.TinySegment, 4096))
 	}
@@ -106,15 +127,16 @@ func (l *Log) activate(seg *segment) {
 }
 
 // drawJitter is by how much earlier than segment.ms a new segment rolls.
-func (l *Log) drawJitter() int64 {
+func (r *roller) drawJitter() int64 {
+	l := r.log
 	most := min(l.config.SegmentJitterMs, l.config.SegmentMs)
 	if most <= 0 {
 		return 0
 	}
-	if l.jitter == nil {
-		l.jitter = l.env.Rand("storage/jitter/" + l.dir)
+	if r.jitter == nil {
+		r.jitter = l.env.Rand("storage/jitter/" + l.dir)
 	}
-	return l.jitter.Int64N(most)
+	return r.jitter.Int64N(most)
 }
 
 // dropOldIndexes keeps memory bounded; a cold read loads an index again.
@@ -149,17 +171,6 @@ func (l *Log) writeIndexesAs(g *segment, suffix string, done func(error)) {
 		func(next func(error)) { write(timeIndexSuffix, &g.sums.times, g.times.marshal(), next) })
 }
 
-// takeSnapshot is the content of a producer snapshot at the next offset, nil for none.
-func (l *Log) takeSnapshot() []byte {
-	if !l.keepProducers || l.rebuilding || l.incomplete.is {
-		return nil
-	}
-	if l.LacksProducers() {
-		return nil // the next start would take an empty snapshot for the leader's
-	}
-	return marshalSnapshot(l.producers.sorted())
-}
-
 // openSegment opens, or creates, a segment's file.
 func (l *Log) openSegment(g *segment, done func(error)) {
 	l.env.Disk.Open(l.pathOf(g.base, logSuffix), func(f disk.File, size int64, err error) {
@@ -174,30 +185,4 @@ func (l *Log) openSegment(g *segment, done func(error)) {
 		}
 		done(nil)
 	})
-}
-
-// queueEpochs makes the epoch checkpoint durable before anything that is appended from here on.
-func (l *Log) queueEpochs() {
-	l.epochsBehind = false
-	if l.epochsQueued {
-		last := len(l.pipeline.tasks) - 1
-		if last >= 0 && l.pipeline.tasks[last].what == epochsTask && l.pipeline.tasks[last].after == l.pipeline.appended {
-			return // the one that waits will write this too
-		}
-	}
-	l.epochsQueued = true
-	l.pipeline.queueTask(epochsTask, func(done func(error)) {
-		l.epochsQueued = false
-		l.writeEpochs(done)
-	}, nil)
-}
-
-const epochsTask = "epochs"
-
-func (l *Log) writeEpochs(done func(error)) {
-	if l.tier.restarts > 0 { // the epochs in memory are not those of the segments on disk
-		done(nil)
-		return
-	}
-	l.writeEpochFile(l.epochs, done)
 }

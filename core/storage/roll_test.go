@@ -30,8 +30,8 @@ func TestAppendsGoOnWhileSegmentsAreSettled(t *testing.T) {
 	for i := range 12 {
 		n.append(l, batch(0, 0, 1, 600, int64(i)), 0)
 	}
-	if took := n.loop.Now().Sub(begin); took >= slowSync || len(l.unsettled) < 5 {
-		t.Fatalf("twelve appends took %v, with %d segments to be settled", took, len(l.unsettled))
+	if took := n.loop.Now().Sub(begin); took >= slowSync || len(l.roller.unsettled) < 5 {
+		t.Fatalf("twelve appends took %v, with %d segments to be settled", took, len(l.roller.unsettled))
 	}
 	if l.RecoveryPoint() != 0 {
 		t.Errorf("recovery point %d, before anything is synced", l.RecoveryPoint())
@@ -129,7 +129,7 @@ func TestALowerRecoveryPointIsOnTheDiskFirst(t *testing.T) {
 		for range 20 {
 			n.append(l, batch(0, 0, 1, 600, 2), 0)
 		}
-		for left := len(l.unsettled) - 3; len(l.unsettled) > left; { // the names of the others are durable by then, and nothing in them
+		for left := len(l.roller.unsettled) - 3; len(l.roller.unsettled) > left; { // the names of the others are durable by then, and nothing in them
 			n.world.Step()
 		}
 		n.loop.Kill()
@@ -170,7 +170,7 @@ func TestUnsettledSegmentsAreFew(t *testing.T) {
 			t.Fatal(err)
 		}
 		for seen := acked; acked == seen && n.world.Step(); {
-			most = max(most, len(l.unsettled))
+			most = max(most, len(l.roller.unsettled))
 		}
 	}
 	if acked != 100 || most <= mostBehind || most > mostBehind+2 {
@@ -199,7 +199,7 @@ func TestARollThatWaitsForTheBacklogEndsWithItsLog(t *testing.T) {
 
 func TestANewSegmentEmptiesAFileThatHasItsName(t *testing.T) {
 	for name, begin := range map[string]func(*node, *Log){
-		"roll": func(_ *node, l *Log) { l.roll() },
+		"roll": func(_ *node, l *Log) { l.roller.roll() },
 		"truncation": func(n *node, l *Log) {
 			n.must("truncate", func(done func(error)) { l.TruncateFullyAndStartAt(1, done) })
 		},

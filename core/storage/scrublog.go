@@ -50,7 +50,7 @@ func (l *Log) checkLinked(g *segment, done func(error)) {
 	j := newJob(l, g, steadyLog)
 	findFile(l.env.Disk, l.pathOf(g.base, logSuffix), func(found bool, err error) {
 		if !found && j.check(err) == nil && l.segments.floor(g.base) == g {
-			l.setCorrupt(g, []corruptRange{
+			l.corruption.set(g, []corruptRange{
 				{from: g.base, to: l.endOf(g), end: g.size, why: disk.ErrNotExist},
 			})
 		}
@@ -61,7 +61,7 @@ func (l *Log) checkLinked(g *segment, done func(error)) {
 // Roll begins a new segment unless the active one is empty, and returns its base offset.
 func (l *Log) Roll() int64 {
 	if l.down() == nil && l.active.size > 0 {
-		l.roll()
+		l.roller.roll()
 	}
 	return l.active.base
 }

@@ -54,8 +54,9 @@ func (l *Log) countSegments() {
 	l.countedSegments = count
 }
 
-// postponesRoll reports whether the active segment takes a batch although it is due to roll.
-func (l *Log) postponesRoll(b record.Batch) bool {
+// postpones reports whether the active segment takes a batch although it is due to roll.
+func (r *roller) postpones(b record.Batch) bool {
+	l := r.log
 	c, g := &l.recent.all.segments, l.active
 	count := c.local + c.remote
 	hasFew := l.segments.tree.Len() <= fewSegments && !l.config.Tiered

@@ -12,10 +12,11 @@ type snapshotLookup struct {
 	content []byte // nil: not found yet, or corrupt batches wait for their repair
 }
 
-// snapshotAt returns the producer snapshot at an offset on disk, below which the log is durable. If
+// lookUp returns the producer snapshot at an offset on disk, below which the log is durable. If
 // no valid file has it, the log derives it and writes the file. The error is ErrTruncated if the
-// log is truncated or moved meanwhile, or loses the offset. done may run before snapshotAt returns.
-func (l *Log) snapshotAt(offset int64, done func([]byte, error)) {
+// log is truncated or moved meanwhile, or loses the offset. done may run before lookUp returns.
+func (f *snapshotFiles) lookUp(offset int64, done func([]byte, error)) {
+	l := f.log
 	s := &snapshotLookup{job: newJob(l, nil, steadyLog), offset: offset}
 	if !s.isWanted() {
 		done(nil, s.checkForCaller(ErrTruncated))
@@ -47,7 +48,7 @@ func (s *snapshotLookup) read(done func(error)) {
 		done(nil)
 		return
 	}
-	s.log.readSnapshot(s.offset, func(content []byte, _ []ProducerState, err error) {
+	s.log.snapshots.read(s.offset, func(content []byte, _ []ProducerState, err error) {
 		switch s.content = content; {
 		case err != nil || content != nil:
 			done(err)
@@ -62,29 +63,30 @@ func (s *snapshotLookup) read(done func(error)) {
 // derive replays the batches, and durably writes the snapshot, which may lie before others.
 func (s *snapshotLookup) derive(done func(error)) {
 	l := s.log
-	l.loadProducers(s.offset, s.offset, nil, func(p producers, err error) {
+	l.rebuilder.load(s.offset, s.offset, nil, func(p producers, err error) {
 		if err != nil || !s.isWanted() || !p.replayed.isComplete() {
 			done(err)
 			return
 		}
 		s.content = marshalSnapshot(p.sorted())
 		steps(done,
-			func(next func(error)) { l.writeSnapshot(s.offset, s.content, next) },
+			func(next func(error)) { l.snapshots.write(s.offset, s.content, next) },
 			func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 	})
 }
 
-// settleSnapshots makes the snapshots of the segments from an offset on durable, and removes torn
+// settle makes the snapshots of the segments from an offset on durable, and removes torn
 // ones. A crash may have interrupted the roll or the truncation that wrote them.
-func (l *Log) settleSnapshots(from int64, done func(error)) {
+func (f *snapshotFiles) settle(from int64, done func(error)) {
+	l := f.log
 	all := l.segments.from(from)
 	sequence(len(all), func(i int, next func(error)) {
 		base, name := all[i].base, l.pathOf(all[i].base, snapshotSuffix)
-		if !slices.Contains(l.snapshots, base) {
+		if !slices.Contains(f.offsets, base) {
 			next(nil)
 			return
 		}
-		l.readSnapshot(base, func(content []byte, _ []ProducerState, err error) {
+		f.read(base, func(content []byte, _ []ProducerState, err error) {
 			if err != nil || content == nil {
 				next(err)
 				return

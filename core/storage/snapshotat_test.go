@@ -39,7 +39,7 @@ func (n *node) killAfter(steps int) bool {
 func TestAnInterruptedRollGetsItsSnapshot(t *testing.T) {
 	for step, more := 0, true; more; step++ {
 		n, o, l := logWithExpiredBatch(t)
-		l.roll()
+		l.roller.roll()
 		more = n.killAfter(step)
 		l = n.open(o)
 		l.SetHighWatermark(1)
@@ -90,7 +90,7 @@ func TestRetentionThatWaitsForASnapshotEndsOnceWhateverInterruptsIt(t *testing.T
 			n.append(l, batch(0, 0, 2, 300, n.loop.UnixMilli()), 0)
 			n.settle(l)
 			n.must("lose the snapshots", func(done func(error)) {
-				l.removeSnapshots(func(int64) bool { return true }, done)
+				l.snapshots.remove(func(int64) bool { return true }, done)
 			})
 			l.SetHighWatermark(1)
 			if len(l.retention.missingSnapshots(l.retention.deletable(l.next))) == 0 {

@@ -7,31 +7,39 @@ import (
 	"github.com/lockstep/lockstep/disk"
 )
 
-// snapshotSumAt returns where the log keeps the checksum of the producer snapshot at an offset. It
-// keeps those at the bases of its segments, and one more.
-func (l *Log) snapshotSumAt(offset int64) *uint32 {
-	if g := l.segments.floor(offset); g != nil && g.base == offset {
-		return &g.sums.snapshot
-	}
-	if l.lastSnapshot.offset != offset {
-		l.lastSnapshot = snapshotSum{offset: offset}
-	}
-	return &l.lastSnapshot.sum
+// snapshotFiles is a log's producer snapshots on disk.
+type snapshotFiles struct {
+	log     *Log
+	offsets []int64     // sorted
+	last    snapshotSum // of the latest one that was written, or that a clean shutdown left
 }
 
-// writeSnapshot writes a producer snapshot, unless content is nil. The caller syncs the directory.
-func (l *Log) writeSnapshot(offset int64, content []byte, done func(error)) {
+// sumAt returns where the log keeps the checksum of the producer snapshot at an offset. It
+// keeps those at the bases of its segments, and one more.
+func (f *snapshotFiles) sumAt(offset int64) *uint32 {
+	if g := f.log.segments.floor(offset); g != nil && g.base == offset {
+		return &g.sums.snapshot
+	}
+	if f.last.offset != offset {
+		f.last = snapshotSum{offset: offset}
+	}
+	return &f.last.sum
+}
+
+// write writes a producer snapshot, unless content is nil. The caller syncs the directory.
+func (f *snapshotFiles) write(offset int64, content []byte, done func(error)) {
+	l := f.log
 	if content == nil {
 		done(nil)
 		return
 	}
 	write, sum := rewriteFile, checksum(content)
-	if slices.Contains(l.snapshots, offset) {
+	if slices.Contains(f.offsets, offset) {
 		write = replaceFile // no batch may be left from which to derive it again
 	}
 	steps(done,
 		func(next func(error)) {
-			*l.snapshotSumAt(offset) = 0
+			*f.sumAt(offset) = 0
 			d := l.manifest.stored.find(offset)
 			if d == nil || d.sums.snapshot == 0 || d.sums.snapshot == sum {
 				next(nil)
@@ -41,25 +49,28 @@ func (l *Log) writeSnapshot(offset int64, content []byte, done func(error)) {
 		},
 		func(next func(error)) { write(l.env.Disk, l.pathOf(offset, snapshotSuffix), content, next) },
 		func(next func(error)) {
-			if i, found := slices.BinarySearch(l.snapshots, offset); !found {
-				l.snapshots = slices.Insert(l.snapshots, i, offset)
+			if i, found := slices.BinarySearch(f.offsets, offset); !found {
+				f.offsets = slices.Insert(f.offsets, i, offset)
 			}
-			*l.snapshotSumAt(offset) = sum
+			*f.sumAt(offset) = sum
 			next(nil)
 		})
 }
 
-// readSnapshot returns the content and the states of a producer snapshot. It removes one that is
+// read returns the content and the states of a producer snapshot. It removes one that is
 // corrupt or torn, and returns no content for it or for a missing one.
-func (l *Log) readSnapshot(offset int64, done func(content []byte, all []ProducerState, err error)) {
+func (f *snapshotFiles) read(
+	offset int64, done func(content []byte, all []ProducerState, err error),
+) {
+	l := f.log
 	var content []byte
 	var all []ProducerState
 	name, isTorn := l.pathOf(offset, snapshotSuffix), false
 	readOptional(l.env.Disk, name, func(b []byte) (err error) {
 		if all, err = parseSnapshot(b); err == nil {
-			content, err = b, checkSum(l.snapshotSumAt(offset), b)
+			content, err = b, checkSum(f.sumAt(offset), b)
 		} else {
-			isTorn = l.cases.ExcusesSnapshot(*l.snapshotSumAt(offset) != 0)
+			isTorn = l.cases.ExcusesSnapshot(*f.sumAt(offset) != 0)
 		}
 		return err
 	}, func(err error) {
@@ -71,15 +82,73 @@ func (l *Log) readSnapshot(offset int64, done func(content []byte, all []Produce
 			done(content, all, err)
 			return
 		}
-		l.removeSnapshots(func(at int64) bool { return at == offset },
+		f.remove(func(at int64) bool { return at == offset },
 			func(err error) { done(nil, nil, err) })
 	})
 }
 
-// saveSnapshot makes a snapshot durable, with its name and its checksum in the manifest.
-func (l *Log) saveSnapshot(offset int64, content []byte, done func(error)) {
+// save makes a snapshot durable, with its name and its checksum in the manifest.
+func (f *snapshotFiles) save(offset int64, content []byte, done func(error)) {
+	l := f.log
 	steps(done,
-		func(next func(error)) { l.writeSnapshot(offset, content, next) },
+		func(next func(error)) { f.write(offset, content, next) },
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) },
 		l.manifest.save)
+}
+
+// take is the content of a producer snapshot at the next offset, nil for none.
+func (f *snapshotFiles) take() []byte {
+	l := f.log
+	if !l.keepProducers || l.rebuilder.isRunning || l.incomplete.is {
+		return nil
+	}
+	if l.LacksProducers() {
+		return nil // the next start would take an empty snapshot for the leader's
+	}
+	return marshalSnapshot(l.producers.sorted())
+}
+
+// load reads the last good snapshot that is not beyond upTo, and its offset; without one
+// the log's first base.
+func (f *snapshotFiles) load(upTo int64, done func(from int64, all []ProducerState, err error)) {
+	at := int64(-1)
+	for _, s := range f.offsets {
+		if s <= upTo {
+			at = s
+		}
+	}
+	if at < 0 {
+		done(f.log.segments.first().base, nil, nil)
+		return
+	}
+	f.read(at, func(content []byte, all []ProducerState, err error) {
+		if err == nil && content == nil {
+			f.load(upTo, done)
+			return
+		}
+		done(at, all, err)
+	})
+}
+
+// remove removes the producer snapshots whose offset matches.
+func (f *snapshotFiles) remove(match func(offset int64) bool, done func(error)) {
+	l := f.log
+	var gone []int64
+	for _, at := range f.offsets {
+		if match(at) {
+			gone = append(gone, at)
+		}
+	}
+	if len(gone) == 0 {
+		done(nil)
+		return
+	}
+	f.offsets = slices.DeleteFunc(f.offsets, match)
+	steps(done,
+		func(next func(error)) {
+			sequence(len(gone), func(i int, next func(error)) {
+				removeFile(l.env.Disk, l.pathOf(gone[i], snapshotSuffix), next)
+			}, next)
+		},
+		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 }

@@ -54,7 +54,7 @@ func (l *Log) RefineEpochs(checkpoint []byte, end int64) bool {
 	l.epochs.merge(other)
 	l.epochs.truncateFromStart(l.logStart)
 	if !slices.Equal(before, l.epochs.entries) {
-		l.queueEpochs()
+		l.checkpoint.queue()
 	}
 	return true
 }
@@ -96,12 +96,12 @@ func (l *Log) Segments() []SegmentInfo {
 
 // isSteady reports whether the log's files have their names, and match its memory but for appends.
 func (l *Log) isSteady() bool {
-	return l.down() == nil && l.truncating == 0 && !l.rebuilding && !l.moving
+	return l.down() == nil && l.truncator.pending == 0 && !l.rebuilder.isRunning && !l.moving
 }
 
 // isSettled reports whether a segment is closed and durable.
 func (l *Log) isSettled(g *segment) bool {
-	return g != l.active && g.cuts == 0 && !l.isUnsettled(g)
+	return g != l.active && g.cuts == 0 && !l.roller.isUnsettled(g)
 }
 
 // SaveLogStart calls done when the current log start offset is durable. It may call done before it
@@ -117,7 +117,7 @@ func (l *Log) saveStartUpTo(start int64, done func(error)) {
 		}
 		l.saveStartUpTo(start, done)
 	}
-	isUnsynced := l.home != nil && l.durableStart() < min(start, l.logStart)
+	isUnsynced := l.home != nil && l.syncer.durableStart() < min(start, l.logStart)
 	switch {
 	case l.down() != nil:
 		done(ErrOffline)
@@ -125,7 +125,7 @@ func (l *Log) saveStartUpTo(start int64, done func(error)) {
 		l.pipeline.await(func(error) {
 			l.SaveLogStart(done)
 		})
-	case isUnsynced && l.syncingStart && !l.HasDeferredEpochs():
+	case isUnsynced && l.syncer.syncingStart && !l.HasDeferredEpochs():
 		l.upkeep.await(resume)
 	case isUnsynced: // Flush also waits for a roll, and for deferred epochs
 		l.Flush(resume)
@@ -154,7 +154,8 @@ func (l *Log) saveCheckpoints(done func(error)) {
 		done(nil)
 		return
 	}
-	j, start, isCurrent := newJob(l, nil, samePositions), l.durableStart(), l.tier.restarts == 0
+	j := newJob(l, nil, samePositions)
+	start, isCurrent := l.syncer.durableStart(), l.tier.restarts == 0
 	l.home.save(func(err error) {
 		if isCurrent && j.check(err) == nil {
 			l.tier.savedStart = max(l.tier.savedStart, start)

@@ -11,7 +11,7 @@ func (l *Log) StartLike(source *Log, done func(error)) {
 		return
 	}
 	at := source.localStart
-	source.snapshotAt(at, func(snapshot []byte, err error) {
+	source.snapshots.lookUp(at, func(snapshot []byte, err error) {
 		if err == nil {
 			err = l.down()
 		}
@@ -24,7 +24,7 @@ func (l *Log) StartLike(source *Log, done func(error)) {
 			return
 		}
 		l.tier.isPossible = true
-		l.restart(o, done)
+		l.truncator.restart(o, done)
 	})
 }
 

@@ -8,6 +8,12 @@ import (
 	"github.com/lockstep/lockstep/core/invariant"
 )
 
+// truncator cuts or empties a log: its memory at once, and its files in a task of the pipeline.
+type truncator struct {
+	log     *Log
+	pending int // truncations that the files have not followed yet
+}
+
 // cut is what a truncation does to the files.
 type cut struct {
 	offset  int64
@@ -31,9 +37,9 @@ func (l *Log) TruncateTo(offset int64, done func(error)) {
 	case l.down() != nil:
 		done(l.down())
 	case offset >= l.next:
-		l.truncateEpochs(done)
+		l.truncator.truncateEpochs(done)
 	default:
-		c := l.findCut(offset)
+		c := l.truncator.findCut(offset)
 		if c.offset < l.localStart && l.hasRemotePart() {
 			offset = min(offset, l.logStart)
 		}
@@ -41,15 +47,16 @@ func (l *Log) TruncateTo(offset int64, done func(error)) {
 			l.TruncateFullyAndStartAt(offset, done)
 			return
 		}
-		l.truncate(c, done)
+		l.truncator.truncate(c, done)
 	}
 }
 
 // truncateEpochs forgets epochs without batches. An earlier truncation may still be under way: done waits for it.
-func (l *Log) truncateEpochs(done func(error)) {
+func (t *truncator) truncateEpochs(done func(error)) {
+	l := t.log
 	switch {
 	case l.epochs.truncateFromEnd(l.next):
-		l.pipeline.queueTask(epochsTask, l.writeEpochs, done)
+		l.pipeline.queueTask(epochsTask, l.checkpoint.write, done)
 	case l.pipeline.isBusy() || len(l.pipeline.tasks) > 0:
 		l.pipeline.queueTask("nothing", func(next func(error)) { next(nil) }, done)
 	default:
@@ -58,7 +65,8 @@ func (l *Log) truncateEpochs(done func(error)) {
 }
 
 // findCut says where the log is to be cut for offset.
-func (l *Log) findCut(offset int64) cut {
+func (t *truncator) findCut(offset int64) cut {
+	l := t.log
 	if i := l.recent.find(offset); i >= 0 {
 		e := l.recent.at(i)
 		return cut{offset: min(offset, e.base), seg: e.seg, pos: int64(e.pos)}
@@ -70,32 +78,34 @@ func (l *Log) findCut(offset int64) cut {
 	return c
 }
 
-func (l *Log) truncate(c cut, done func(error)) {
-	l.queueDeferredEpochs(nil)
-	l.forgetFrom(c.offset, c.pos)
-	l.reindexMissed()
-	c.removed = l.dropSegments(c.offset + 1)
+func (t *truncator) truncate(c cut, done func(error)) {
+	l := t.log
+	l.checkpoint.queueDeferred(nil)
+	t.forgetFrom(c.offset, c.pos)
+	l.rebuilder.reindexMissed()
+	c.removed = t.dropSegments(c.offset + 1)
 	slices.Reverse(c.removed)
 	if c.seg != nil {
 		c.seg.aborted.truncate(c.offset)
-		l.forgetCorruptFrom(c.seg, c.offset)
+		l.corruption.forgetFrom(c.seg, c.offset)
 	}
-	l.prepareCut(&c)
-	l.recoveryPoint = min(l.recoveryPoint, l.settledTo())
+	t.prepareCut(&c)
+	l.recoveryPoint = min(l.recoveryPoint, l.syncer.settledTo())
 	l.checkOrder()
-	l.truncating++
+	t.pending++
 	l.emit(event.Truncated, c.offset)
-	if l.mustRebuild() {
-		l.pipeline.queueAlone("truncate", func(next func(error)) { l.runCut(&c, next) }, nil)
-		l.queueRebuild(done)
+	if l.rebuilder.begin() {
+		l.pipeline.queueAlone("truncate", func(next func(error)) { t.runCut(&c, next) }, nil)
+		l.rebuilder.queue(done)
 	} else {
-		l.pipeline.queueAlone("truncate", func(next func(error)) { l.runCut(&c, next) }, done)
+		l.pipeline.queueAlone("truncate", func(next func(error)) { t.runCut(&c, next) }, done)
 	}
 	l.saveLowered()
 }
 
 // forgetFrom takes the log's memory back to offset, which is at pos of its segment.
-func (l *Log) forgetFrom(offset, pos int64) {
+func (t *truncator) forgetFrom(offset, pos int64) {
+	l := t.log
 	l.changed()
 	l.generation++
 	l.pipeline.truncate(offset, pos)
@@ -111,7 +121,8 @@ func (l *Log) forgetFrom(offset, pos int64) {
 }
 
 // dropSegments takes the segments that begin at offset or later out of the log.
-func (l *Log) dropSegments(offset int64) []*segment {
+func (t *truncator) dropSegments(offset int64) []*segment {
+	l := t.log
 	removed := l.segments.from(offset)
 	for _, g := range removed {
 		l.segments.drop(g)
@@ -121,8 +132,9 @@ func (l *Log) dropSegments(offset int64) []*segment {
 
 // prepareCut decides who takes the next batches. The active segment goes on if it is known what
 // remains of it. Else a new one begins, so that appends need not wait for the disk to tell.
-func (l *Log) prepareCut(c *cut) {
-	if c.seg == l.active && c.pos >= 0 && l.cutInMemory(c.seg, c.offset, c.pos) {
+func (t *truncator) prepareCut(c *cut) {
+	l := t.log
+	if c.seg == l.active && c.pos >= 0 && t.cutInMemory(c.seg, c.offset, c.pos) {
 		return
 	}
 	if c.seg.base == c.offset {
@@ -140,16 +152,17 @@ func (l *Log) prepareCut(c *cut) {
 		}
 	}
 	c.fresh = newSegment(c.offset, l.env.Loop.UnixMilli())
-	l.activate(c.fresh)
+	l.roller.activate(c.fresh)
 }
 
 // cutInMemory brings a segment's indexes and timestamps to what they were when it ended at offset;
 // false if memory does not reach back far enough.
-func (l *Log) cutInMemory(g *segment, offset, pos int64) bool {
+func (t *truncator) cutInMemory(g *segment, offset, pos int64) bool {
+	l := t.log
 	index := offsetIndex{g.index.entries}
 	index.truncate(offset-g.base, pos)
 	from := index.lastPosition()
-	if pos > from && !l.recentCovers(g, from) {
+	if pos > from && !t.recentCovers(g, from) {
 		return false
 	}
 	g.index = index
@@ -168,7 +181,8 @@ func (l *Log) cutInMemory(g *segment, offset, pos int64) bool {
 }
 
 // recentCovers says whether memory has all batches of a segment from pos on.
-func (l *Log) recentCovers(g *segment, pos int64) bool {
+func (t *truncator) recentCovers(g *segment, pos int64) bool {
+	l := t.log
 	if l.recent.n == 0 {
 		return false
 	}
@@ -178,16 +192,19 @@ func (l *Log) recentCovers(g *segment, pos int64) bool {
 
 // runCut brings the files after the memory. What it leaves is durable before anything else is written:
 // removed bytes must not come back after a power loss among those that took their place.
-func (l *Log) runCut(c *cut, done func(error)) {
-	steps(func(err error) { l.endTruncation(err); done(err) },
+func (t *truncator) runCut(c *cut, done func(error)) {
+	l := t.log
+	steps(func(err error) { t.end(err); done(err) },
 		l.manifest.save,
 		func(next func(error)) { l.removeSegments(c.removed, next) },
-		func(next func(error)) { l.emptyFile(c.emptied, next) },
-		func(next func(error)) { l.cutFile(c, next) },
-		func(next func(error)) { l.cutAborted(c, next) },
-		func(next func(error)) { l.openFresh(c.fresh, next) },
-		func(next func(error)) { l.removeSnapshots(func(at int64) bool { return at > c.offset }, next) },
-		l.saveLoweredStart, l.writeEpochs, l.manifest.save)
+		func(next func(error)) { t.emptyFile(c.emptied, next) },
+		func(next func(error)) { t.cutFile(c, next) },
+		func(next func(error)) { t.cutAborted(c, next) },
+		func(next func(error)) { t.openFresh(c.fresh, next) },
+		func(next func(error)) {
+			l.snapshots.remove(func(at int64) bool { return at > c.offset }, next)
+		},
+		t.saveLoweredStart, l.checkpoint.write, l.manifest.save)
 }
 
 // saveLoweredStart writes the checkpoints if they have a higher log start than the log. That must
@@ -198,7 +215,8 @@ func (l *Log) runCut(c *cut, done func(error)) {
 //  1. B's log starts at 7 and has diverged at 4. Its leader's starts at 6, so B starts again there.
 //  2. B replaces its epochs, and the power goes before the checkpoint has the new log start.
 //  3. B's log is empty at 7, and no epoch shows the divergence. B joins the ISR without record 6.
-func (l *Log) saveLoweredStart(done func(error)) {
+func (t *truncator) saveLoweredStart(done func(error)) {
+	l := t.log
 	if l.home == nil || l.tier.isPossible || l.home.starts[l.partition] <= l.logStart {
 		done(nil)
 		return
@@ -206,13 +224,14 @@ func (l *Log) saveLoweredStart(done func(error)) {
 	l.home.save(done)
 }
 
-func (l *Log) endTruncation(err error) {
-	if l.truncating--; l.truncating == 0 && err == nil {
-		l.segments.dropped = nil
+func (t *truncator) end(err error) {
+	if t.pending--; t.pending == 0 && err == nil {
+		t.log.segments.dropped = nil
 	}
 }
 
-func (l *Log) openFresh(g *segment, done func(error)) {
+func (t *truncator) openFresh(g *segment, done func(error)) {
+	l := t.log
 	if g == nil || g.removed {
 		done(nil)
 		return
@@ -223,7 +242,7 @@ func (l *Log) openFresh(g *segment, done func(error)) {
 		func(next func(error)) { g.named = true; next(nil) })
 }
 
-func (l *Log) cutFile(c *cut, done func(error)) {
+func (t *truncator) cutFile(c *cut, done func(error)) {
 	g := c.seg
 	if g == nil || g.removed {
 		done(nil)
@@ -235,25 +254,26 @@ func (l *Log) cutFile(c *cut, done func(error)) {
 			g.file.Sync)
 		return
 	}
-	l.cutSealed(c, done)
+	t.cutSealed(c, done)
 }
 
 // cutAborted brings a segment's transaction index after the memory, if it lost anything, or is to be trusted from now on.
-func (l *Log) cutAborted(c *cut, done func(error)) {
+func (t *truncator) cutAborted(c *cut, done func(error)) {
 	if c.seg == nil || !c.seg.aborted.cut && !c.sealed {
 		done(nil)
 		return
 	}
-	l.rewriteAborted(c.seg, done)
+	t.log.rewriteAborted(c.seg, done)
 }
 
 // cutSealed cuts a segment whose positions only the disk knows, and its index files.
-func (l *Log) cutSealed(c *cut, done func(error)) {
+func (t *truncator) cutSealed(c *cut, done func(error)) {
+	l := t.log
 	g, file := c.seg, c.seg.file
 	file.Retain() // a log that fails meanwhile closes it
 	steps(func(err error) { file.Close(); done(err) },
 		func(next func(error)) { l.withIndex(g, next) },
-		func(next func(error)) { l.findEnd(c, next) },
+		func(next func(error)) { t.findEnd(c, next) },
 		func(next func(error)) { file.Truncate(g.size, next) },
 		func(next func(error)) { file.Sync(next) },
 		func(next func(error)) { g.seal(); l.writeIndexes(g, next) })
@@ -263,7 +283,8 @@ func (l *Log) cutSealed(c *cut, done func(error)) {
 //
 // The segment keeps a corrupt range that begins below the cut. So an inspection finds its offsets
 // corrupt, also after a restart, and does not take them for a gap.
-func (l *Log) findEnd(c *cut, done func(error)) {
+func (t *truncator) findEnd(c *cut, done func(error)) {
+	l := t.log
 	g, offset, end := c.seg, c.offset, int64(NoEnd)
 	if g.file == nil { // the log has failed
 		done(ErrOffline)
@@ -330,21 +351,22 @@ func (l *Log) TruncateFullyAndStartAt(offset int64, done func(error)) {
 		return
 	}
 	if l.tier.isPossible {
-		l.restart(origin{logStart: offset, end: offset}, done)
+		l.truncator.restart(origin{logStart: offset, end: offset}, done)
 		return
 	}
-	c := l.forgetAll(origin{logStart: offset, end: offset})
+	c := l.truncator.forgetAll(origin{logStart: offset, end: offset})
 	l.pipeline.queueAlone("truncate fully", func(next func(error)) {
 		steps(next,
-			func(next func(error)) { l.removeSnapshots(func(int64) bool { return true }, next) },
-			func(next func(error)) { l.runCut(&c, next) },
+			func(next func(error)) { l.snapshots.remove(func(int64) bool { return true }, next) },
+			func(next func(error)) { l.truncator.runCut(&c, next) },
 			func(next func(error)) { l.incomplete.removeMarks(l, next) })
 	}, done)
 	l.saveLowered()
 }
 
 // forgetAll empties the log in memory, and returns what the files have to follow.
-func (l *Log) forgetAll(o origin) cut {
+func (t *truncator) forgetAll(o origin) cut {
+	l := t.log
 	offset := o.end
 	l.generation++
 	l.pipeline.dropAll()
@@ -354,11 +376,11 @@ func (l *Log) forgetAll(o origin) cut {
 	l.producers.clear()
 	l.producers.load(o.producers)
 	l.countProducers(was)
-	l.rebuilding, l.missed, l.incomplete.is, l.onceCleaned = false, nil, false, 0
-	l.truncating++
-	c := cut{offset: offset, removed: l.dropSegments(0), fresh: newSegment(offset, l.env.Loop.UnixMilli())}
+	l.rebuilder.isRunning, l.rebuilder.missed, l.incomplete.is, l.onceCleaned = false, nil, false, 0
+	t.pending++
+	c := cut{offset: offset, removed: t.dropSegments(0), fresh: newSegment(offset, l.env.Loop.UnixMilli())}
 	slices.Reverse(c.removed)
-	l.activate(c.fresh)
+	l.roller.activate(c.fresh)
 	l.logStart, l.localStart, l.tier.copiedUpTo = o.logStart, offset, 0
 	l.highWatermark, l.next, l.recoveryPoint, l.cleaned = offset, offset, offset, 0
 	l.endAt(offset)
@@ -391,26 +413,4 @@ func (l *Log) removeAborted(g *segment, done func(error)) {
 		return
 	}
 	removeFile(l.env.Disk, l.pathOf(g.base, txnIndexSuffix), done)
-}
-
-// removeSnapshots removes the producer snapshots whose offset matches.
-func (l *Log) removeSnapshots(match func(offset int64) bool, done func(error)) {
-	var gone []int64
-	for _, at := range l.snapshots {
-		if match(at) {
-			gone = append(gone, at)
-		}
-	}
-	if len(gone) == 0 {
-		done(nil)
-		return
-	}
-	l.snapshots = slices.DeleteFunc(l.snapshots, match)
-	steps(done,
-		func(next func(error)) {
-			sequence(len(gone), func(i int, next func(error)) {
-				removeFile(l.env.Disk, l.pathOf(gone[i], snapshotSuffix), next)
-			}, next)
-		},
-		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
 }

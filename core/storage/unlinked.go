@@ -101,7 +101,7 @@ func (r *relinker) restoreDir() {
 	steps(func(err error) { w.end("restore", err); r.proceed(err) },
 		func(next func(error)) { d.Mkdir(l.dir, next) },
 		writeID,
-		func(next func(error)) { l.queueEpochs(); d.SyncDir(path.Dir(l.dir), next) })
+		func(next func(error)) { l.checkpoint.queue(); d.SyncDir(path.Dir(l.dir), next) })
 }
 
 // isRemoval reports whether an error means that another process has removed a file of a log, or

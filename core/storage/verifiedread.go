@@ -38,7 +38,7 @@ func (c *coldRead) verify() { c.verifyFrom(c.seg.index.lookup(c.r.Offset - 1 - c
 
 func (c *coldRead) verifyFrom(indexed int64) {
 	l, g, r := c.log, c.seg, &c.r
-	if err := l.avoidCorrupt(r); err != nil { // an inspection may have ended during this read
+	if err := l.corruption.avoid(r); err != nil { // an inspection may have ended during this read
 		c.finish(Slice{}, err)
 		return
 	}
