@@ -159,7 +159,7 @@ func (c *committedMark) syncSoon() {
 	c.isUnsaved = true
 	c.n.env.Loop.AfterFunc(committedInterval, func() {
 		if c.isUnsaved = false; !c.n.gone {
-			c.file.Sync(func(err error) { c.isFailed(err) })
+			c.sync(func(err error) { c.isFailed(err) })
 		}
 	})
 }
@@ -182,16 +182,40 @@ func (c *committedMark) close(done func()) {
 			end(err)
 			return
 		}
-		c.file.Sync(end)
+		c.sync(end)
 	})
 }
 
-// write replaces the file's content, which always has the same size.
+// sync leaves a file that was removed to the next write.
+func (c *committedMark) sync(done func(error)) {
+	if c.file == nil {
+		done(nil)
+		return
+	}
+	c.file.Sync(func(err error) {
+		if errors.Is(err, disk.ErrRemoved) {
+			err = nil
+		}
+		done(err)
+	})
+}
+
+// write replaces the file's content, which always has the same size. It creates a file again that
+// another process has removed.
 func (c *committedMark) write(done func(error)) {
 	c.isWriting = true
 	b := c.content()
 	write := func() {
-		c.file.WriteAt([][]byte{b}, 0, func(err error) {
+		f := c.file
+		f.WriteAt([][]byte{b}, 0, func(err error) {
+			if errors.Is(err, disk.ErrRemoved) {
+				if c.file == f {
+					c.file = nil
+					f.Close()
+				}
+				c.write(done)
+				return
+			}
 			c.isWriting = false
 			done(err)
 		})

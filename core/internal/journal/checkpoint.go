@@ -1,6 +1,7 @@
 package journal
 
 import (
+	"errors"
 	"slices"
 	"strconv"
 
@@ -190,7 +191,12 @@ func (j *Journal) close() {
 				next(nil)
 				return
 			}
-			j.active.Sync(next)
+			j.active.Sync(func(err error) {
+				if errors.Is(err, disk.ErrRemoved) { // the members have everything now
+					err = nil
+				}
+				next(err)
+			})
 		},
 		func(next func(error)) {
 			for _, f := range []*file{j.active, j.other} {

@@ -82,6 +82,7 @@ func TestHarmlessDamagesPass(t *testing.T) {
 	}{
 		{schedule.NodeRunning, "replication-offset-checkpoint", schedule.OlderVersion, 0},
 		{schedule.NodeKilled, "plain-0/00000000000000000000.index", schedule.RemovedFile, 0},
+		{schedule.NodeRunning, "metadata-committed-offset", schedule.RemovedFile, 0},
 		{schedule.NodeStopped, firstSegment, schedule.Unreadable, 0},
 		{schedule.NodeKilled, "compacted-0/00000000000000000000.log", schedule.Unreadable, 0},
 		{schedule.NodeKilled, "plain-0/partition.metadata", schedule.ForeignFile, 0},
