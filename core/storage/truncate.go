@@ -134,6 +134,7 @@ func (t *truncator) dropSegments(offset int64) []*segment {
 // remains of it. Else a new one begins, so that appends need not wait for the disk to tell.
 func (t *truncator) prepareCut(c *cut) {
 	l := t.log
+	c.seg.seen = sighting{} // new records may fill it to the same size
 	if c.seg == l.active && c.pos >= 0 && t.cutInMemory(c.seg, c.offset, c.pos) {
 		return
 	}

@@ -56,7 +56,7 @@ func TestTableListsEveryFileThatKafkaLacks(t *testing.T) {
 				}
 			}
 		}
-		run.Run(schedule.Generate(seed, schedule.Profile{}), run.RunOptions{
+		run.Run(schedule.Draw(seed), run.RunOptions{
 			Began: func(began *cluster.Cluster, _ *fault.Chaos) { c = began },
 			Event: func(node int32, e *event.Event) {
 				if c != nil && e.Kind == event.NodeStarting {
