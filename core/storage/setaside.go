@@ -151,7 +151,7 @@ func (p *opener) removeReturned(next func(error)) {
 		l.env.Disk.Rename(l.path(name), path.Join(l.path(aside.folder), name), next)
 	}
 	steps(next,
-		func(next func(error)) { l.removeSnapshots(hasReturned, next) },
+		func(next func(error)) { l.snapshots.remove(hasReturned, next) },
 		func(next func(error)) { aside.open(p, next) },
 		func(next func(error)) { sequence(len(p.returned), move, next) },
 		func(next func(error)) { l.env.Disk.SyncDir(l.path(aside.folder), next) },
