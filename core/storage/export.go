@@ -84,7 +84,7 @@ func (x *export) checkSegment(err error) error {
 
 func (x *export) scan(done func(error)) {
 	l, g, next := x.log, x.seg, x.seg.base
-	s := scan{env: l.env, file: g.file, end: g.size, crc: true}
+	s := batchScan{env: l.env, file: g.file, end: g.size}
 	s.visit = func(b record.Batch, pos int64) bool {
 		if g.identity().rejects(b.CRC(), pos) {
 			return false
@@ -123,7 +123,7 @@ func (x *export) scan(done func(error)) {
 }
 
 func (x *export) takeSnapshot(done func(error)) {
-	x.log.snapshotAt(x.end, func(b []byte, err error) {
+	x.log.snapshots.lookUp(x.end, func(b []byte, err error) {
 		x.snapshot = b
 		done(err)
 	})

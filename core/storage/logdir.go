@@ -30,7 +30,9 @@ type LogDir struct {
 	lookups   loadQueue
 	reported  error                // the first error that Report got
 	onFailure func(*LogDir, error) // see Manager.OnDirFailure; nil while OpenManager runs
-	journal   *journal.Journal     // nil until a log needs it
+	giveUp    func(*Log) bool      // see Manager.OnGivenUp; may be nil
+	givenUp   []event.Partition
+	journal   *journal.Journal // nil until a log needs it
 	// journalSerial is the journal's LeastSerial after the start's replay.
 	journalSerial int64
 	noSpace       error // a noSpaceError
@@ -239,7 +241,7 @@ func (l *Log) saved() saved {
 	covered := l.checkpoint.covered
 	// Recovery also keeps a corrupt batch whose last offset is the recovery point.
 	recoveryPoint := min(l.recoveryPoint, max(0, covered(l.recoveryPoint+1)-1))
-	s := saved{recoveryPoint, covered(l.durableStart()), l.highWatermark, l.CleanedUpTo(), 0}
+	s := saved{recoveryPoint, covered(l.syncer.durableStart()), l.highWatermark, l.CleanedUpTo(), 0}
 	s.generation = l.manifest.checkpointed()
 	if l.logStart <= l.segments.first().base && !l.tier.isPossible {
 		s.logStart = 0
