@@ -42,7 +42,11 @@ func TestConsumerIsSentToAReplicaInItsRack(t *testing.T) {
 		t.Errorf("to the follower: %+v", p)
 	}
 	c.code("an old consumer at the follower", y.fetchFrom(10, "", "t", id, 0).ErrorCode, kerr.NotLeaderForPartition)
-	c.code("beyond the follower's end", y.fetchFrom(12, rack(other), "t", id, 3).ErrorCode, kerr.OffsetOutOfRange)
+	beyond := fetchRequest(12, "t", id, 0, 3)
+	fetchBeyond := func() int16 { return ask[*kmsg.FetchResponse](y, beyond).Topics[0].Partitions[0].ErrorCode }
+	c.code("beyond the follower's end, without an epoch", fetchBeyond(), kerr.NotLeaderForPartition)
+	beyond.Topics[0].Partitions[0].CurrentLeaderEpoch = 0
+	c.code("beyond the follower's end", fetchBeyond(), kerr.OffsetOutOfRange)
 	stale := fetchRequest(12, "t", id, 0, 0)
 	stale.Topics[0].Partitions[0].CurrentLeaderEpoch = 99
 	c.code("an epoch that the follower does not know", ask[*kmsg.FetchResponse](y, stale).Topics[0].Partitions[0].ErrorCode, kerr.UnknownLeaderEpoch)

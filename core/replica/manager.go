@@ -211,7 +211,7 @@ func NewManager(e *env.Env, cfg Config, logs *storage.Manager, peers *wire.Peers
 	}
 	m.cleaner = storage.NewCleaner(logs, cfg.Cleaner())
 	if cfg.Coordination {
-		m.cleaner.Confirm = m.confirmCleanupPolicies
+		m.cleaner.Settings = &m.settings
 	}
 	return m
 }

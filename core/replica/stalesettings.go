@@ -85,13 +85,13 @@ func (p *Partition) onBarrier(isConfirmed bool) {
 	}
 }
 
-// confirmCleanupPolicies keeps the cleaner from compacting a topic that is no longer compacted.
-func (m *Manager) confirmCleanupPolicies(done func(bool)) {
-	if !m.started {
+// Confirm keeps the cleaner from compacting a topic that is no longer compacted.
+func (q *settingsQueue) Confirm(done func(bool)) {
+	if !q.m.started {
 		done(false)
 		return
 	}
-	m.barriers.request(func(err error) { done(err == nil || err == errNoBarriers) })
+	q.m.barriers.request(func(err error) { done(err == nil || err == errNoBarriers) })
 }
 
 // confirmsRetention reports whether retention waits for a barrier. On a full disk it does not,

@@ -21,9 +21,9 @@ func DefaultCleanerConfig() CleanerConfig {
 
 // Cleaner compacts the logs of a Manager, one at a time, the dirtiest first.
 type Cleaner struct {
-	// Confirm runs before each compaction, if it is set. It calls done with true when the logs'
-	// configurations are not stale. Otherwise the cleaner waits for its backoff.
-	Confirm func(done func(bool))
+	// Settings confirms the logs' configurations before each compaction, if it is set. It calls done
+	// with false if they may be stale, and the cleaner then waits for its backoff.
+	Settings interface{ Confirm(done func(bool)) }
 
 	manager *Manager
 	cfg     CleanerConfig
@@ -94,12 +94,12 @@ func (c *Cleaner) next() {
 func (c *Cleaner) prepare(done func(isConfirmed bool)) {
 	c.learnAges(func() {
 		switch {
-		case c.Confirm == nil:
+		case c.Settings == nil:
 			done(true)
 		case c.stopped || c.dirtiest().log == nil:
 			done(false)
 		default:
-			c.Confirm(done)
+			c.Settings.Confirm(done)
 		}
 	})
 }
