@@ -172,8 +172,8 @@ func (x *tierStory) crashAtEvent() []Fault {
 }
 
 func (x *tierStory) operatorAlters() []Fault {
-	f := x.fault(pick(x.Rand, DisableCopy, DisableTiering, AlterRetention), x.leader(), 0,
-		pick(x.Rand, x.length/4, x.length))
+	kind := pick(x.Rand, DisableCopy, DisableTiering, DisableTiering, AlterRetention)
+	f := x.fault(kind, x.leader(), 0, pick(x.Rand, x.length/4, x.length))
 	f.Size = drawSize(x.Rand, f.Kind, nil)
 	if f.Kind == DisableTiering && x.topic.RF > 1 && x.IntN(3) > 0 {
 		return x.followerLearnsLate(f)
