@@ -85,6 +85,7 @@ func TestEveryCrashStateOfAnEmptyingHasAHigherStartOnlyWithItsEpochs(t *testing.
 
 func TestEveryCrashStateOfADeletionOnAFullDiskReportsNoFile(t *testing.T) {
 	s := checkpointedScene(t, true)
+	s.configure(func(c *LogConfig) { c.RetentionBytes = 0 })
 	s.eachCrash(func(done func(error)) {
 		r, gone := &s.log.retention, []*segment{s.log.segments.first()}
 		r.deleteAtOnce(r.dropOldest(gone), gone, done)
