@@ -62,9 +62,9 @@ func (s *Search) listDamages() (all []trial, failure *run.Result) {
 	for _, role := range roles {
 		targets = append(targets, role+":"+o.Topics[0].Name+"/0")
 	}
-	var nodes []string
+	var listed [][2]string // a node and its state; the state can change which node has a role
 	for _, target := range targets {
-		for i, state := range schedule.NodeStates {
+		for _, state := range schedule.NodeStates {
 			control := schedule.Fault{
 				Label: label(0), Kind: schedule.DamagedFile, At: w.At, For: w.Outage, Target: target,
 				State: state, Damage: schedule.NoDamage,
@@ -76,10 +76,11 @@ func (s *Search) listDamages() (all []trial, failure *run.Result) {
 				return nil, out.result
 			}
 			strike := out.listing.strike(label(0))
-			if i == 0 && slices.Contains(nodes, strike.Target()) {
-				break // the node has two roles
+			pair := [2]string{strike.Target(), state}
+			if slices.Contains(listed, pair) {
+				continue // the node has two roles
 			}
-			nodes = append(nodes, strike.Target())
+			listed = append(listed, pair)
 			for _, file := range strike.Files {
 				all = append(all, damagesOf(&file, control, random)...)
 			}
