@@ -26,7 +26,7 @@ import (
 
 func (b *Broker) raftConfig() raft.Config {
 	log := storage.DefaultLogConfig()
-	log.SegmentBytes = b.cfg.MetadataSegment
+	log.SegmentBytes, log.TruncatedMaxBytes = b.cfg.MetadataSegment, b.cfg.TruncatedMaxBytes()
 	view := &uncommittedView{}
 	var clocks raft.Clocks
 	if b.clock != nil {

@@ -22,6 +22,7 @@ type metadataLog interface {
 	EpochAt(offset int64) int32
 	LatestEpoch() int32
 	AssignEpoch(epoch int32, start int64)
+	CopyTail(offset, maxBytes int64, done func(storage.TailCopy, error))
 	TruncateTo(offset int64, done func(error))
 	TruncateFullyAndStartAt(offset int64, done func(error))
 	AdvanceLogStart(offset int64)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -67,8 +68,8 @@ func (n *Node) onOtherOrigin(leader, epoch int32) {
 }
 
 // truncateSafely truncates the log where the leader's diverges, unless that loses committed
-// records. After an election that skipped epochs, records may be committed without this node
-// knowing it, so the node keeps a copy. Its log may reach into the skipped epochs.
+// records. Records may be committed without this node knowing it, so it keeps a copy. That is of
+// the whole log after an election that skipped epochs, into which its own log may reach.
 func (f *fetcher) truncateSafely(leader SnapshotID) {
 	n := f.n
 	to := truncationPoint(leader, n.log.LogStartOffset(), n.log.LogEndOffset(),
@@ -82,8 +83,38 @@ func (f *fetcher) truncateSafely(leader SnapshotID) {
 	case n.election.epoch-n.lastEpoch() >= forgottenEpochs/2:
 		f.setAside(to, func() { f.truncate(to) })
 	default:
-		f.truncate(to)
+		f.keepTail(to)
 	}
+}
+
+// keepTail copies the records from an offset on, and then truncates them if the node still follows
+// the same leader. They are rarely committed, but nothing shows that: voters that return to old
+// snapshots of their disks hold an ordinary election.
+func (f *fetcher) keepTail(from int64) {
+	n, generation := f.n, f.generation
+	if from >= n.log.LogEndOffset() {
+		f.truncate(from)
+		return
+	}
+	f.truncating = true // no fetch meanwhile
+	n.log.CopyTail(from, n.cfg.LogConfig.TruncatedMaxBytes, func(c storage.TailCopy, err error) {
+		n.step(func() {
+			f.truncating = false
+			if n.isLogError(err) {
+				n.fail(err)
+				return
+			}
+			if c.Path != "" && err == nil {
+				n.env.Event.Emit(&event.Event{Kind: event.MetadataSetAside, Peer: -1,
+					Partition: event.MetadataPartition, TopicID: metadataTopicID,
+					Epoch: n.election.epoch, Offset: from, Len: c.Records, Note: c.Path})
+			}
+			if err == nil && generation == f.generation {
+				f.truncate(from)
+			}
+			n.say(f.proceedFunc)
+		})
+	})
 }
 
 // installSafely replaces the log with the leader's snapshot, unless that loses committed records.

@@ -130,6 +130,10 @@ func (l *fakeLog) LatestEpoch() int32 {
 	return l.all[len(l.all)-1].LeaderEpoch()
 }
 
+func (l *fakeLog) CopyTail(_, _ int64, done func(storage.TailCopy, error)) {
+	l.later(time.Millisecond, func() { done(storage.TailCopy{}, nil) })
+}
+
 func (l *fakeLog) TruncateTo(offset int64, done func(error)) {
 	i := slices.IndexFunc(l.all, func(b record.Batch) bool { return b.NextOffset() > offset })
 	if i >= 0 {

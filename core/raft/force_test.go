@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/scheduler/virtual"
@@ -249,6 +250,57 @@ func TestBrokerCopiesRecordsThatMayBeCommitted(t *testing.T) {
 		start()
 		c.await("copy", func() bool { return hasCopy(broker.disk, end, files) })
 	}
+}
+
+// Voter 1 returns to an old snapshot of its disk, and voter 0 has lagged, so no epochs are skipped.
+// Voter 2 has the only copy of some records, and no note that they are committed.
+func TestVoterCopiesWhatItTruncatesAfterOthersReturnToOldDisks(t *testing.T) {
+	for seed := range uint64(5) {
+		c := newControllers(t, seed, 3, 3, true)
+		c.awaitCaughtUp()
+		c.commitMore()
+		c.run(2 * time.Second)
+		survivor := c.leader().m
+		lagging, restored := c.machines[(survivor.id+1)%3], c.machines[(survivor.id+2)%3]
+		lagging.stop(false)
+		shared, old := c.end, map[string][]byte{}
+		for _, name := range restored.disk.Names() {
+			old[name] = slices.Clone(restored.disk.Peek(name))
+		}
+		c.commitMore()
+		survivor.stop(true)
+		survivor.disk.Overwrite(committedFile, old[committedFile])
+		restored.stop(true)
+		for _, name := range restored.disk.Names() {
+			if b, found := old[name]; found {
+				restored.disk.Overwrite(name, b)
+			} else {
+				restored.disk.Lose(name)
+			}
+		}
+		want := c.end - shared
+		c.rewind(shared)
+		lagging.start(3)
+		restored.start(3)
+		c.commitMore()
+		c.rewind(c.end)
+		survivor.start(3)
+		c.await("copy", func() bool { return recordsInTruncated(survivor.disk) >= want })
+		c.awaitCaughtUp()
+	}
+}
+
+func recordsInTruncated(d *simdisk.Disk) (n int64) {
+	for _, name := range d.Names() {
+		if !strings.HasPrefix(name, metadataDir+"/truncated/0") {
+			continue
+		}
+		b, rest, err := record.Parse(d.PeekDurable(name))
+		for ; err == nil; b, rest, err = record.Parse(rest) {
+			n += b.Records()
+		}
+	}
+	return n
 }
 
 func TestBrokerKeepsTheLastCopy(t *testing.T) {

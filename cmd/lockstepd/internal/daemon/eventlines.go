@@ -152,10 +152,10 @@ var eventLines = [event.NumKinds]eventLine{
 	event.RaftProbation: {logger: loggerRaft, level: levelWarn, text: probation,
 		levelOf: func(_ *node, e *event.Event) level { return levelIf(e.Note == "behind", levelWarn, levelInfo) }},
 
-	event.MetadataSetAside: says(loggerRaft, levelWarn,
-		"the quorum was recovered from a log that matches this node's up to offset %d; %d later "+
-			"records are dropped. This node's metadata log was copied to %s; delete the copy when "+
-			"the cluster is healthy", offset, length, note),
+	event.MetadataSetAside: {logger: loggerRaft, level: levelWarn, text: metadataSetAside,
+		levelOf: func(_ *node, e *event.Event) level {
+			return levelIf(e.Peer >= 0, levelWarn, levelInfo)
+		}},
 
 	event.MetadataApplied: says(loggerServer, levelTrace, "applied the metadata up to offset %d", offset),
 	event.ControllerActive: says(loggerController, levelInfo, "became the active controller in "+
@@ -488,4 +488,15 @@ func size(n int64) string {
 		n /= 1000
 	}
 	return fmt.Sprintf("%d %s", n, units[unit])
+}
+
+func metadataSetAside(_ *node, e *event.Event) string {
+	if e.Peer < 0 {
+		return fmt.Sprintf("truncating the metadata log to offset %d; %d records were copied to %s. "+
+			"They were not committed, unless controllers have lost or restored their disks",
+			e.Offset, e.Len, e.Note)
+	}
+	return fmt.Sprintf("the quorum was recovered from a log that matches this node's up to offset "+
+		"%d; %d later records are dropped. This node's metadata log was copied to %s; delete the "+
+		"copy when the cluster is healthy", e.Offset, e.Len, e.Note)
 }
