@@ -56,7 +56,7 @@ func (l *leader) dueFrom(f *follower, leo int64) int64 {
 func (p *Partition) IsCoordinated() bool { return p.m.cfg.Coordination }
 
 func (p *Partition) tellConfirmed() {
-	p.endConfirmedRanges()
+	p.endConfirmedWaits()
 	if p.watcher != nil && p.lead.round > 0 {
 		p.watcher.OnHighWatermark(p, p.log.HighWatermark())
 	}

@@ -21,14 +21,14 @@ func TestOnlyAConfirmedLeaderReturnsOffsetOutOfRange(t *testing.T) {
 		within            time.Duration
 	}{
 		"it leads":           {want: kerr.OffsetOutOfRange, within: 20 * time.Millisecond},
-		"it has a successor": {before: depose, want: kerr.NotLeaderForPartition, within: 2 * rangeTimeout},
+		"it has a successor": {before: depose, want: kerr.NotLeaderForPartition, within: 2 * roundTimeout},
 		"it learns of its successor": {
 			before: depose, meanwhile: func(c *cluster) { c.publish(1) },
 			want: kerr.NotLeaderForPartition, within: 20 * time.Millisecond,
 		},
 		"a follower is down, and the controller is no witness": {
 			before: func(c *cluster) { c.nodes[3].kill(false) }, hasOldController: true,
-			want: kerr.OffsetOutOfRange, within: 2 * rangeTimeout,
+			want: kerr.OffsetOutOfRange, within: 2 * roundTimeout,
 		},
 	} {
 		c := newCluster(t, 3, coordinated)

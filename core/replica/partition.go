@@ -45,7 +45,7 @@ type Partition struct {
 	holds           int            // how often they had to
 	move            *move          // to another log directory; nil: none
 	deletions       []*deletion    // wait for the replicas' log starts
-	rangeWaits      []*rangeWait
+	roundWaits      []*roundWait
 	due             dueDeletions
 
 	repairing repairing
@@ -268,7 +268,7 @@ func (p *Partition) failWaiting(err error) {
 		w.settle(err)
 	}
 	p.failDeletions(err)
-	p.failRangeWaits()
+	p.failRoundWaits()
 	p.tellReadable()
 	p.consumerFetches.wakeAll()
 	p.followerFetches.wakeAll()
