@@ -17,6 +17,16 @@ type roundWait struct {
 	done        func(isConfirmed bool)
 }
 
+// Confirm has a witness confirm that the leader has no successor. If it returns true, done gets the
+// outcome within a second. It returns false if the leader is confirmed, or no witness exists.
+func (p *Partition) Confirm(done func(isConfirmed bool)) (waits bool) {
+	if p.m.barriers.areAbsent && p.IsUnderMinISR() {
+		p.SeekWitness(p.m.loop.Now().Add(roundTimeout)) // the controller may have been upgraded
+		return false
+	}
+	return p.awaitRound(done)
+}
+
 // awaitRound begins a round on the leader. It returns false if that is confirmed at once. Otherwise
 // done runs in a later turn, within roundTimeout. If the controller is no witness, the leader
 // relies on its own metadata after that time.

@@ -16,8 +16,9 @@ import (
 type fetch struct {
 	*collector
 	keys    []sharestate.Key
-	at      int // of keys, the partition that is looked at
-	left    int // bytes
+	proofs  []proof // by the index in keys
+	at      int     // of keys, the partition that is looked at
+	left    int     // bytes
 	records int
 	isFull  bool // there is something to answer with
 
@@ -57,7 +58,9 @@ func (f *fetch) look() {
 		f.conclude()
 		return
 	}
-	f.next()
+	if !f.awaitsWitness() {
+		f.next()
+	}
 }
 
 // hasEnough reports whether there are as many bytes to acquire as the member waits for, or its time is over.
@@ -134,6 +137,14 @@ func (f *fetch) read(k sharestate.Key) (waits bool) {
 	l := p.limits()
 	offset, end := f.span(p, &l)
 	if offset >= end {
+		return false
+	}
+	switch f.proofOf(f.at, p).verdict {
+	case unproven: // the records have become available during this look
+		f.moved = true
+		return false
+	case unwitnessed:
+		f.answer(k).Err, f.isFull = kerr.NotLeaderForPartition, true
 		return false
 	}
 	leads := f.m.replicas.Partition(p.id)

@@ -71,6 +71,7 @@ func newRig(t testbroker.T, settings ...string) *rig {
 		r.settings[key] = value
 	}
 	cfg := replica.DefaultConfig(1)
+	cfg.Coordination = true
 	cfg.TransactionVerification = func() bool { return false }
 	r.Open(cfg)
 	image := func() *metadata.Image { return r.Image }

@@ -34,6 +34,8 @@ type Broker struct {
 	Image    *metadata.Image
 	Replicas *replica.Manager
 	Events   []event.Event
+	// OnBarrier takes the place of the controller for a request without topics, unless it is nil.
+	OnBarrier func(done func(*kmsg.AlterPartitionResponse, error))
 }
 
 // New returns a broker whose logs are not open yet.
@@ -70,7 +72,9 @@ func (b *Broker) Open(cfg replica.Config) {
 func (b *Broker) alterPartition(
 	req *kmsg.AlterPartitionRequest, done func(*kmsg.AlterPartitionResponse, error),
 ) {
-	if len(req.Topics) == 0 {
+	if len(req.Topics) == 0 && b.OnBarrier != nil {
+		b.OnBarrier(done)
+	} else if len(req.Topics) == 0 {
 		b.Env.Loop.Defer(func() { done(kmsg.NewPtrAlterPartitionResponse(), nil) })
 	}
 }

@@ -43,12 +43,11 @@ var causes = map[Cause][]Waiver{
 	},
 	KafkaRule: {
 		TombstoneMissed, AbortMarkerCompacted, CoordinatorDeposed, MemberMisled, CoordinatorLoading,
-		TransactionCutOff, TransactionCompacted, ProducerUnknown, BatchRepeated,
+		TransactionCutOff, TransactionCompacted, ProducerUnknown, BatchRepeated, LeaderDeposed,
 	},
 	// Share groups deliver at least once, and archive a record after its last delivery.
 	Requested: {
-		Retained, Compacted, TierDisabled, QuorumRecovered, LetterRepeated,
-		LeaderDeposed, FetchUnanswered,
+		Retained, Compacted, TierDisabled, QuorumRecovered, LetterRepeated, FetchUnanswered,
 	},
 	Delay: {
 		FaultActive, FencingExplained, DiskFaulty, FaultLingers, ClusterAltered, TimeoutTight,

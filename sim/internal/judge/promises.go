@@ -105,9 +105,10 @@ func Promises() []Promise {
 			Holds: "one member holds a record at a time; a finished record is not delivered " +
 				"again, every other one is, at most up to the delivery limit; an archived " +
 				"record has one dead letter",
-			Limits: "A deposed leader may deliver a record again (`leader-deposed`). A lost " +
-				"response uses up a delivery (`fetch-unanswered`). A new leader may repeat " +
-				"a dead letter (`letter-repeated`).",
+			Limits: "A lost response uses up a delivery (`fetch-unanswered`). A new leader may " +
+				"repeat a dead letter (`letter-repeated`).",
+			Unsafe: "With Apache Kafka's rules, or after an unclean election, a deposed leader " +
+				"may deliver a record again (`leader-deposed`).",
 		},
 		{
 			ID: "P12", With: "unclean.recovery.rule=most-complete, the default",

@@ -52,8 +52,8 @@ type delivery struct {
 	member    string
 	count     int16
 	asked, at scheduler.Instant
-	// isByDeposed: the broker had a successor as the leader. It may not know that yet, and who has
-	// a record is not stored, so the successor may give the same record to another member.
+	// isByDeposed: the broker had a successor as the leader. Without a witness it may not know that,
+	// and the successor may give the same record to another member.
 	isByDeposed bool
 }
 
