@@ -71,9 +71,12 @@ func (c *Cleaner) next() {
 	c.isRunning = true
 	c.prepare(func(isConfirmed bool) {
 		c.isRunning = false
-		dirty := c.dirtiest()
+		var dirty dirtyRange
+		if isConfirmed && !c.stopped {
+			dirty = c.dirtiest() // the logs may have changed during the barrier
+		}
 		l := dirty.log
-		if l == nil || !isConfirmed || c.stopped || !l.env.MayExpire() {
+		if l == nil || !l.env.MayExpire() {
 			c.timer.Reset(c.cfg.Backoff)
 			return
 		}
