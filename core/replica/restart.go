@@ -77,7 +77,7 @@ type restart struct {
 	remote     *storage.RemoteState // with remoteState
 }
 
-var errCopyingTail = errors.New("the replica first copies its records that the store lacks")
+var errCopyingTail = errors.New("the replica first copies the records that it will drop")
 
 // restart empties the log, or returns an error and leaves it as it is. The error is errCopyingTail
 // until the copy of the unsaved records is durable; the caller tries again later. Only a remote

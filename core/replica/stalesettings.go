@@ -40,7 +40,8 @@ type dueDeletions struct {
 	asked   [dueSteps]func() // for the one under way
 }
 
-// settingsQueue has one barrier under way at a time, for all partitions of the broker.
+// settingsQueue has one barrier under way at a time, for all partitions of the broker. The cleaner
+// requests its own, one before each compaction.
 type settingsQueue struct{ controllerQueue }
 
 // whenSettingsHold runs a step after a barrier. It replaces a waiting step of the same kind.
@@ -61,13 +62,18 @@ func (q *settingsQueue) flush() {
 		p.due = dueDeletions{asked: p.due.waiting}
 	}
 	q.waiting, q.inFlight = nil, true
-	q.m.barriers.request(func(err error) {
+	q.requestBarrier(func(isConfirmed bool) {
 		q.inFlight = false
 		q.retryLater()
 		for _, p := range asked {
-			p.onBarrier(err == nil || err == errNoBarriers) // then the broker has only its own image
+			p.onBarrier(isConfirmed)
 		}
 	})
+}
+
+// requestBarrier confirms the settings. If the controller has no barriers, the image has to do.
+func (q *settingsQueue) requestBarrier(done func(isConfirmed bool)) {
+	q.m.barriers.request(func(err error) { done(err == nil || err == errNoBarriers) })
 }
 
 // onBarrier runs the steps that waited for a barrier, or requests another one.
@@ -91,7 +97,7 @@ func (q *settingsQueue) Confirm(done func(bool)) {
 		done(false)
 		return
 	}
-	q.m.barriers.request(func(err error) { done(err == nil || err == errNoBarriers) })
+	q.requestBarrier(done)
 }
 
 // confirmsRetention reports whether retention waits for a barrier. On a full disk it does not,
