@@ -112,7 +112,7 @@ func (c *epochCheckpoint) queue() {
 		last := len(l.pipeline.tasks) - 1
 		if last >= 0 && l.pipeline.tasks[last].what == epochsTask &&
 			l.pipeline.tasks[last].after == l.pipeline.appended {
-			return // the one that waits will write this too
+			return // the queued task will write this too
 		}
 	}
 	c.isQueued = true

@@ -8,7 +8,7 @@ import (
 
 // writtenTxns has the offsets of the transactional batches that a repair has written, in order.
 type writtenTxns struct {
-	markers []int64           // without those that compaction has emptied
+	markers []int64           // without the markers that compaction has emptied
 	data    map[int64][]int64 // by producer id
 }
 

@@ -13,7 +13,7 @@ import (
 // indexesKept is how many inactive segments keep their indexes in memory.
 const indexesKept = 4
 
-// roller begins a log's segments, and settles those that take no more batches.
+// roller begins a log's segments, and settles the closed ones.
 type roller struct {
 	log       *Log
 	unsettled []settling // oldest first

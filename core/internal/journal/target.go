@@ -23,7 +23,7 @@ type Target struct {
 	Differs, LastDiffers int64
 
 	writes  []write
-	lacking []write // those that the device does not have
+	lacking []write // the writes that the device does not have
 }
 
 // End is the position after the last entry.

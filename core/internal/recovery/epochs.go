@@ -36,8 +36,8 @@ func (all Epochs) within(start, end Offset) Epochs {
 	return all[max(len(all.before(start))-1, 0):]
 }
 
-// assign adds an entry to a history that its caller owns, and drops those that contradict it. It
-// reports whether the history has changed.
+// assign adds an entry to a history that its caller owns, and drops the entries that contradict
+// it. It reports whether the history has changed.
 func assign(history *Epochs, e Epoch) bool {
 	all, n := *history, len(*history)
 	if n > 0 && all[n-1].Epoch == e.Epoch && all[n-1].Start <= e.Start {

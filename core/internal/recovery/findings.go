@@ -41,7 +41,7 @@ type Findings struct {
 	ReindexMarks []Offset  // from each on, the transaction indexes may be wrong
 
 	Checkpoint Epochs // of leader-epoch-checkpoint; nil: it is missing or corrupt
-	Manifest   Epochs // those that start before ManifestEnd
+	Manifest   Epochs // the epochs that start before ManifestEnd
 	// ManifestEnd is the base of the manifest's last segment.
 	ManifestEnd Offset
 	// BeginsWithoutEpoch says that the first batch has no leader epoch, as in the message formats 0

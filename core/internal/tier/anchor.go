@@ -10,7 +10,7 @@ import (
 var errWrongStore = errors.New("the store lacks the partition's earlier segments")
 
 // checkStore verifies, before a broker's first copy of a partition, that its store is the one with
-// the partition's earlier segments: it must have one of those that are only remote. done may run
+// the partition's earlier segments: it must have a segment that is only remote. done may run
 // before checkStore returns.
 //
 // The marker alone does not tell: two brokers with different stores may both have written one for

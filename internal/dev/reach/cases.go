@@ -11,8 +11,8 @@ const casesFile = "core/internal/recovery/cases.go"
 
 var caseRow = regexp.MustCompile(`(?m)^\t\{"([a-z-]+)", `)
 
-// rareCases are those that 2,000 default seeds need not reach, each with the reason. The examples
-// of core/internal/recovery have them all.
+// rareCases are the cases that 2,000 default seeds need not reach, each with the reason. The
+// examples of core/internal/recovery have them all.
 var rareCases = map[string]string{
 	"created-at-shutdown":       "needs a shutdown within a log's creation",
 	"late-epochs":               "needs a power loss just after retention",
