@@ -43,6 +43,7 @@ type Disk interface {
 	// Rename moves a file or directory, replacing a file at the target. Atomic for readers; durable after SyncDir.
 	Rename(from, to string, done func(err error))
 	// List returns the sorted base names in dir; a directory's name ends in "/". ErrNotExist if absent.
+	// The caller owns the names.
 	List(dir string, done func(names []string, err error))
 	// SyncDir makes creations, renames and removals in dir durable.
 	SyncDir(dir string, done func(err error))

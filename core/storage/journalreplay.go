@@ -258,7 +258,7 @@ func (d *LogDir) restoreSegment(t *journal.Target, batches []byte, done func(err
 // findEmptyLog returns the base offset of a directory's only segment if that is empty; else -1.
 func (d *LogDir) findEmptyLog(dir string, done func(base int64, err error)) {
 	d.Disk().List(dir, func(names []string, err error) {
-		names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		names = slices.DeleteFunc(names, func(name string) bool {
 			_, isSegment := parseFileName(name, logSuffix)
 			return !isSegment
 		})

@@ -6,7 +6,7 @@ import "slices"
 // may hold thousands of segments, and compaction renames files far more often than anybody looks.
 type listing struct {
 	prefix  string
-	bases   []string // never changed where they lie: List hands them out
+	bases   []string // never changed where they lie: a walk of the files may be under way
 	paths   []string // with the prefix; nil: nobody has asked
 	changed []string // names that came or went since
 	dirs    int      // how many of the entries are directories
@@ -125,10 +125,10 @@ func (n *inode) list() *listing {
 	return l
 }
 
-// names is what List gives, directories with a slash. They are to be read only.
+// names is what List gives, directories with a slash. The caller owns the result.
 func (n *inode) names() []string {
 	if l := n.list(); l.dirs == 0 {
-		return slices.Clip(l.bases)
+		return slices.Clone(l.bases)
 	}
 	return n.withSlashes(n.listed.bases)
 }

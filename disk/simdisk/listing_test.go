@@ -42,3 +42,14 @@ func checkListing(t *rapid.T, m *machine, dir string) {
 	}
 	node.listed = kept
 }
+
+func TestCallerMayChangeTheListedNames(t *testing.T) {
+	m := newMachine(t, 1, Options{})
+	if _, err := m.Disk.open("a"); err != nil {
+		t.Fatal(err)
+	}
+	clear(m.root.names())
+	if names := m.root.names(); !slices.Equal(names, []string{"a"}) {
+		t.Errorf("the directory lists %q", names)
+	}
+}
