@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/internal/loginfo"
@@ -181,7 +182,8 @@ func (l *lifecycle) registration() *kmsg.BrokerRegistrationRequest {
 		listener.Name, listener.Host, listener.Port = at.Name, at.Host, uint16(at.Port)
 		req.Listeners = append(req.Listeners, listener)
 	}
-	req.Features = b.supportedFeatures()
+	req.Features = append(b.supportedFeatures(),
+		kmsg.BrokerRegistrationRequestFeature{Name: controller.PromptRecovery})
 	return req
 }
 

@@ -179,8 +179,14 @@ func (c *Controller) hasNotLed(p *metadata.Partition) bool {
 		return false
 	}
 	b := c.img.Broker(p.Leader)
-	return b != nil && c.recoveries.traitsOf(b.ID, b.Epoch).isPrompt
+	return b != nil &&
+		(names(b.Features, PromptRecovery) || c.recoveries.traitsOf(b.ID, b.Epoch).isPrompt)
 }
+
+// PromptRecovery is in the registration of a broker that reports the end of a recovery at once. It
+// is listed as a feature of level 0, because every controller stores those: a new active controller
+// may have to fence the broker without having had a heartbeat.
+const PromptRecovery = "lockstep.prompt.recovery"
 
 // recoverSoon runs the contests in a turn of their own, after the change that is being written.
 func (c *Controller) recoverSoon() {

@@ -426,3 +426,21 @@ func TestAnOlderWinnerStaysEligibleAlthoughItNeverReportsItsRecovery(t *testing.
 	w.heartbeat(2)
 	w.expectLeader(2)
 }
+
+func TestANewControllerKnowsThatASilentWinnerHasNotLed(t *testing.T) {
+	w := outage(t, nil)
+	w.crashed(1, 5)
+	req := registration(2, 1)
+	req.Features = append(req.Features, kmsg.BrokerRegistrationRequestFeature{Name: PromptRecovery})
+	w.logs[2] = logTo(7)
+	w.register(req)
+	w.heartbeat(2)
+	w.wait(5 * time.Minute)
+	w.expectLeader(2)
+	w.failOver(9)
+	w.expire(2, 3)
+	w.crashed(3, 9)
+	w.expectLeader(metadata.NoLeader)
+	w.heartbeat(2)
+	w.expectLeader(3)
+}
