@@ -92,6 +92,13 @@ func (b *Broker) hasNewDirectory() bool {
 	return slices.ContainsFunc(b.found, func(f foundDirectory) bool { return f.meta.IsNew })
 }
 
+// ownsMetadataDir reports whether the directory of the metadata log is not new any more.
+func (b *Broker) ownsMetadataDir() bool {
+	return slices.ContainsFunc(b.found, func(f foundDirectory) bool {
+		return f.Metadata && !f.meta.IsNew
+	})
+}
+
 // mayRegister reports whether the broker may tell the controller of its log directories. A broker
 // with a new directory first reads the metadata to its end. If the cluster or the other directories
 // know of a directory that is missing now, the broker does not use the new one, so that no

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
@@ -47,7 +48,7 @@ func (b *Broker) openLogDirs(done func(error)) {
 
 // readDirectory finds out what is in a log directory. One that cannot be read is offline, unless it has the metadata log.
 func (b *Broker) readDirectory(d *storage.LogDir, found *Directory, next func(error)) {
-	storage.ReadMetaProperties(d.Disk(), func(m storage.MetaProperties, err error) {
+	b.readIdentity(d, func(m storage.MetaProperties, err error) {
 		switch {
 		case err == nil:
 			found.Meta = m
@@ -69,6 +70,45 @@ func (b *Broker) readDirectory(d *storage.LogDir, found *Directory, next func(er
 				err = nil // the storage manager reads this directory next, and takes it offline
 			}
 			next(err)
+		})
+	})
+}
+
+// readIdentity reads a directory's meta.properties. Next to the metadata log, it writes a lost,
+// corrupt or unreadable one again from this node's saved identity. A valid file always wins, because
+// the operator may have changed it.
+func (b *Broker) readIdentity(d *storage.LogDir, done func(storage.MetaProperties, error)) {
+	storage.ReadMetaProperties(d.Disk(), func(m storage.MetaProperties, cause error) {
+		isLost := errors.Is(cause, disk.ErrNotExist) || errors.Is(cause, storage.ErrCorrupt) ||
+			errors.Is(cause, disk.ErrIO)
+		if !isLost || !d.Metadata {
+			done(m, cause)
+			return
+		}
+		b.readSavedIdentity(d.Disk(), func(saved storage.MetaProperties, ok bool) {
+			if !ok {
+				done(m, cause)
+				return
+			}
+			b.env.Event.Emit(&event.Event{
+				Kind: event.FileCorrupt, Partition: event.MetadataPartition, Peer: -1, Epoch: -1,
+				Offset: -1, Note: fmt.Sprintf("meta.properties in %s: %v", d.Path, cause),
+			})
+			storage.WriteMetaProperties(d.Disk(), saved, func(err error) { done(saved, err) })
+		})
+	})
+}
+
+// readSavedIdentity finds none without the metadata log: a voter must not keep its directory id
+// after it has lost its records.
+func (b *Broker) readSavedIdentity(d disk.Disk, done func(m storage.MetaProperties, ok bool)) {
+	raft.HasLog(d, func(hasLog bool, err error) {
+		if !hasLog || err != nil {
+			done(storage.MetaProperties{}, false)
+			return
+		}
+		storage.ReadFile(d, raft.CommittedFile, func(content []byte, _ error) {
+			done(raft.SavedIdentity(content, b.cfg.NodeID))
 		})
 	})
 }

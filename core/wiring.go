@@ -41,6 +41,7 @@ func (b *Broker) raftConfig() raft.Config {
 		Bootstrap:          b.bootstrapServers(),
 		CanBecomeVoter:     b.cfg.Controller,
 		MayRejoin:          func(all int64) bool { return b.mayRejoin(view, all) },
+		IsOwnDirectory:     b.ownsMetadataDir,
 		AutoJoin:           b.cfg.AutoJoin,
 		Endpoints:          Endpoints(b.cfg.ControllerEndpoints),
 		ListenerName:       b.cfg.ControllerListenerNames[0],

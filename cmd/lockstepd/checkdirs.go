@@ -65,7 +65,10 @@ func foreseeLogDir(cfg *config.Config, dir string) (d core.Directory, f dirForec
 	d, f = core.Directory{Path: dir, IsMetadata: dir == cfg.LogDir}, dirForecast{Path: dir}
 	d.HasMetadataLog = raft.IsLog(namesIn(filepath.Join(dir, raft.MetadataDir)))
 	d.Meta, err = storage.ParseMetaProperties(os.ReadFile(filepath.Join(dir, storage.MetaPropertiesFile)))
-	switch {
+	switch saved, isLost := lostIdentity(cfg); {
+	case isLost && d.IsMetadata:
+		d.Meta, f.Cluster, err = saved, saved.ClusterID, nil
+		f.State = "has no valid meta.properties; a start writes it again"
 	case errors.Is(err, fs.ErrNotExist):
 		f.State = stateOfNew(cfg, dir)
 		return d, f, nil
@@ -77,6 +80,18 @@ func foreseeLogDir(cfg *config.Config, dir string) (d core.Directory, f dirForec
 		f.State, f.Cluster = fmt.Sprintf("of node %d, cluster %s", d.Meta.NodeID, d.Meta.ClusterID), d.Meta.ClusterID
 	}
 	return d, f, err
+}
+
+// lostIdentity returns the meta.properties that a start would write again next to the metadata log.
+func lostIdentity(cfg *config.Config) (m storage.MetaProperties, isLost bool) {
+	file := filepath.Join(cfg.LogDir, storage.MetaPropertiesFile)
+	_, err := storage.ParseMetaProperties(os.ReadFile(file))
+	if err == nil || errors.Is(err, fs.ErrPermission) ||
+		!raft.IsLog(namesIn(filepath.Join(cfg.LogDir, raft.MetadataDir))) {
+		return m, false
+	}
+	committed, _ := os.ReadFile(filepath.Join(cfg.LogDir, raft.CommittedFile))
+	return raft.SavedIdentity(committed, cfg.NodeID)
 }
 
 // stateOfNew is that of a directory without meta.properties.

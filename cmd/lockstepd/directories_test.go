@@ -112,8 +112,8 @@ func TestAMissingLogDirectoryIsNotServedAsEmpty(t *testing.T) {
 	w.verify([]string{p.addr()})
 }
 
-// Something has removed meta.properties alone. The broker says so before it changes anything, and the records are there again once the
-// directory has another one.
+// Something has removed meta.properties alone, and the broker writes it again. Without its saved
+// identity it stops before it changes anything, and has the records once the directory is formatted.
 func TestADirectoryWithoutItsMetaPropertiesKeepsItsRecords(t *testing.T) {
 	t.Parallel()
 	p := single(t)
@@ -123,6 +123,17 @@ func TestADirectoryWithoutItsMetaPropertiesKeepsItsRecords(t *testing.T) {
 	w.stop()
 	p.terminate()
 	file := filepath.Join(p.data(), "meta.properties")
+	before, err := os.ReadFile(file)
+	mustSucceed(t, err, os.Remove(file))
+	mustRun(t, p.dir, "check", "--set", "log.dirs="+p.data())
+	p.start()
+	p.awaitReady()
+	w.verify([]string{p.addr()})
+	p.terminate()
+	if after, _ := os.ReadFile(file); string(after) != string(before) {
+		t.Fatalf("the file has %q, and had %q", after, before)
+	}
+	mustSucceed(t, os.Remove(filepath.Join(p.data(), "metadata-committed-offset")))
 	for range 2 {
 		if err := os.Remove(file); err != nil && !errors.Is(err, os.ErrNotExist) {
 			t.Fatal(err)

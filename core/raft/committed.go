@@ -44,7 +44,8 @@ type committedMark struct {
 	isOpen    bool // the file has been compared with the log
 	// known is the end of a record in this log that a leader has reported as committed. Brokers keep
 	// it, too. offset cannot take its place: that may cover an uncommitted tail that Kafka left.
-	known SnapshotID
+	known    SnapshotID
+	identity []byte // see identityLine
 }
 
 // readCommitted finds out what the file says of a directory.
@@ -200,7 +201,7 @@ func (c *committedMark) sync(done func(error)) {
 	})
 }
 
-// write replaces the file's content, which always has the same size. It creates a file again that
+// write replaces the file's content, which never gets shorter. It creates a file again that
 // another process has removed.
 func (c *committedMark) write(done func(error)) {
 	c.isWriting = true
@@ -246,9 +247,9 @@ func (c *committedMark) content() []byte {
 		voters = voterIDs(c.n.history.votersBefore(c.offset))
 	}
 	dir := c.n.cfg.DirectoryID
-	b := appendMark(make([]byte, 0, committedSize*3/2), dir, c.offset, 1, voters...)
+	b := appendMark(make([]byte, 0, committedSize*2), dir, c.offset, 1, voters...)
 	b = append(b, spaces[min(len(b), len(spaces)):]...)
-	return appendKnown(append(b, '\n'), dir, c.known)
+	return append(appendKnown(append(b, '\n'), dir, c.known), c.identityLine()...)
 }
 
 var spaces = strings.Repeat(" ", committedSize-1)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/scheduler"
@@ -120,8 +121,8 @@ func (d *fileDamage) damage() {
 		return
 	}
 	dir := harm.Dir(d.node.ID, path.Dir(d.file.path)+"/")
-	d.check.MayStop = d.file.path == storage.MetaPropertiesFile ||
-		path.Base(name) == "quorum-state" && damage == schedule.Unreadable
+	d.check.MayStop = path.Base(name) == "quorum-state" && damage == schedule.Unreadable ||
+		d.file.path == storage.MetaPropertiesFile && !d.canRestoreIdentity(damage, content)
 	switch disk, name := d.file.disk, d.file.path; damage {
 	case schedule.RemovedFile:
 		disk.Lose(name)
@@ -146,6 +147,14 @@ func (d *fileDamage) damage() {
 	if damage == schedule.PurgedUnnoticed || !d.hasLogIn(dir) {
 		d.beginSharedHarm(name)
 	}
+}
+
+// canRestoreIdentity reports whether the node must write its damaged meta.properties again. It
+// cannot tell a valid one with other ids from an operator's change.
+func (d *fileDamage) canRestoreIdentity(damage string, content []byte) bool {
+	_, isSaved := raft.SavedIdentity(d.file.disk.PeekDurable(raft.CommittedFile), d.node.ID)
+	_, err := storage.ParseMetaProperties(content, nil)
+	return isSaved && (err != nil || damage == schedule.RemovedFile || damage == schedule.Unreadable)
 }
 
 func (d *fileDamage) beginHarm(dir harm.Place, name string) {

@@ -86,7 +86,10 @@ func TestHarmlessDamagesPass(t *testing.T) {
 		{schedule.NodeStopped, firstSegment, schedule.Unreadable, 0},
 		{schedule.NodeKilled, "compacted-0/00000000000000000000.log", schedule.Unreadable, 0},
 		{schedule.NodeKilled, "plain-0/partition.metadata", schedule.ForeignFile, 0},
-		{schedule.NodeStopped, "meta.properties", schedule.Zeros, 0}, // it stops, and names the file
+		{schedule.NodeStopped, "meta.properties", schedule.Zeros, 0},
+		{schedule.NodeKilled, "meta.properties", schedule.RemovedFile, 0},
+		{schedule.NodeRunning, "meta.properties", schedule.Unreadable, 0},
+		{schedule.NodeStopped, "meta.properties", schedule.ForeignFile, 0}, // it stops, and says so
 		{schedule.NodeKilled, "__cluster_metadata-0/quorum-state", schedule.CutShort, 50},
 	} {
 		r := run.Run(damaged(t, c.state, c.file, c.damage, c.size), run.RunOptions{})

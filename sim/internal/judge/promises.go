@@ -143,7 +143,8 @@ func Promises() []Promise {
 			Holds: "whatever happens by accident to the files or the wall clock of one node, " +
 				"clients get right answers and the other nodes keep their records; the node " +
 				"logs what it found and heals itself, or stops and names the file with its " +
-				"identity, or the unreadable one with its votes. " +
+				"identity if it has no copy or the file is still valid, or the unreadable one " +
+				"with its votes. " +
 				"A single replica rebuilds a corrupt derived file, and " +
 				"reports a hole",
 			Limits: "The limits of P8 apply. A node cannot notice a change of a file that no " +
