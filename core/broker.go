@@ -99,14 +99,14 @@ func (b *Broker) makeLogDirs(e env.Env) {
 	}
 	invariant.Check(len(disks) == len(b.cfg.LogDirs), "%d disks for log.dirs %v", len(disks), b.cfg.LogDirs)
 	for i, d := range disks {
-		own := &b.env
+		own := b.env
 		if d != e.Disk {
 			its := e
 			its.Disk = d
 			its.Disk = storage.NewPatientDisk(&its, nil)
-			own = &its
+			own = its
 		}
-		dir := storage.NewLogDir(own, b.cfg.LogDirs[i], [16]byte{})
+		dir := storage.NewLogDir(b.forRetention(own), b.cfg.LogDirs[i], [16]byte{})
 		if dir.Metadata = d == e.Disk; dir.Metadata {
 			b.metadataDir = dir
 		}
@@ -172,7 +172,7 @@ func (b *Broker) openLogs(done func(error)) {
 		d.IsShort, d.MayBeTiered = isShort, b.cfg.TieredEnabled()
 		d.JournalBytes = b.cfg.JournalBytes()
 	}
-	storage.OpenManager(&b.env, b.dirs, b.logConfig, func(logs *storage.Manager, err error) {
+	storage.OpenManager(b.forRetention(b.env), b.dirs, b.logConfig, func(logs *storage.Manager, err error) {
 		if err != nil {
 			done(fmt.Errorf("opening the logs: %w", err))
 			return

@@ -13,6 +13,14 @@ func (b *Broker) checkClock(e *env.Env) {
 	}
 }
 
+// forRetention returns e with the time by which logs and the remote tier delete records.
+func (b *Broker) forRetention(e env.Env) *env.Env {
+	if b.clock != nil {
+		e.Loop = b.clock.ForRetention()
+	}
+	return &e
+}
+
 // WallTime returns the time that the node uses while its machine's clock shows machineMs, and
 // whether it acts on that time yet.
 func (b *Broker) WallTime(machineMs int64) (ms int64, isConfirmed bool) {
@@ -20,6 +28,14 @@ func (b *Broker) WallTime(machineMs int64) (ms int64, isConfirmed bool) {
 		return machineMs, true
 	}
 	return b.clock.Correct(machineMs), b.clock.IsConfirmed()
+}
+
+// RetentionTime returns the time that the logs use while WallTime returns ms.
+func (b *Broker) RetentionTime(ms int64) int64 {
+	if b.clock == nil {
+		return ms
+	}
+	return b.clock.Cap(ms)
 }
 
 // clockCluster implements clock.Cluster.

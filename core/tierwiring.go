@@ -11,7 +11,7 @@ func (b *Broker) openTier() {
 	if !b.cfg.TieredEnabled() {
 		return
 	}
-	b.tier = tier.New(&b.env, b.tierConfig(), tier.Needs{
+	b.tier = tier.New(b.forRetention(b.env), b.tierConfig(), tier.Needs{
 		Image:         b.loader.Image,
 		Replicas:      b.replicas,
 		SetSegments:   b.logs.SetRemoteSegments,

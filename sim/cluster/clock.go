@@ -4,6 +4,20 @@ package cluster
 // uses, but no further from the true time than the promise about wall clocks allows.
 func (n *Node) UnixMilli() int64 {
 	used, _ := n.WallTime()
+	return n.withinPromise(used)
+}
+
+// RetentionTime is UnixMilli for retention and compaction, whose time may be earlier.
+func (c *Cluster) RetentionTime(id int32) int64 {
+	n := c.ByID(id)
+	used, _ := n.WallTime()
+	if n.Up() {
+		used = n.Broker.RetentionTime(used)
+	}
+	return n.withinPromise(used)
+}
+
+func (n *Node) withinPromise(used int64) int64 {
 	if n.maxClockError == 0 {
 		return used
 	}

@@ -93,6 +93,24 @@ func (c *Clock) Correct(machineMs int64) int64 {
 	return machineMs
 }
 
+// ForRetention returns the loop for the logs, whose time is never ahead of the majority's. A delayed
+// message makes the majority's time seem earlier, which here only delays a deletion. Other code
+// keeps a machine's time that is near: else such a delay would move a right clock.
+func (c *Clock) ForRetention() scheduler.Loop { return retentionLoop{c} }
+
+type retentionLoop struct{ *Clock }
+
+// UnixMilli implements scheduler.Clock.
+func (l retentionLoop) UnixMilli() int64 { return l.Cap(l.Clock.UnixMilli()) }
+
+// Cap returns the time of ForRetention while the node uses ms.
+func (c *Clock) Cap(ms int64) int64 {
+	if c.source != majority {
+		return ms
+	}
+	return min(ms, c.offset+c.elapsed()+precisionMs)
+}
+
 // IsConfirmed reports whether the node may act on UnixMilli. It never becomes false again.
 func (c *Clock) IsConfirmed() bool { return c.source >= own }
 

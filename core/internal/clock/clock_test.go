@@ -86,6 +86,24 @@ func TestNodeThatBootsWithAWrongClockUsesTheMajoritysTime(t *testing.T) {
 	}
 }
 
+func TestASmallErrorDoesNotMakeRetentionEarly(t *testing.T) {
+	for wrong := range 3 {
+		for by, want := range map[time.Duration]time.Duration{
+			4 * time.Minute: time.Second, -4 * time.Minute: -4 * time.Minute, day: 0,
+		} {
+			errors := make([]time.Duration, 3)
+			errors[wrong] = by
+			nodes := boot(errors...)
+			run(12, nodes...)
+			n := nodes[wrong]
+			got := n.ForRetention().UnixMilli() - n.machine.World().UnixMilli()
+			if got != want.Milliseconds() {
+				t.Errorf("node %d, wrong by %s, deletes by a time that is wrong by %d ms", wrong, by, got)
+			}
+		}
+	}
+}
+
 func TestJumpHasNoEffectUntilTheOtherClocksFollow(t *testing.T) {
 	nodes := boot(0, 0, 0)
 	if reports := run(20, nodes...); reports != 4 {

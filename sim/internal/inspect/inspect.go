@@ -39,6 +39,15 @@ type Inspector interface {
 	Durable(node int32, topicID [16]byte, name string) []byte
 }
 
+// RetentionTime is the time by which a node's logs delete and compact records. An Inspector need
+// not tell it from UnixMilli.
+func RetentionTime(i Inspector, node int32) int64 {
+	if x, ok := i.(interface{ RetentionTime(node int32) int64 }); ok {
+		return x.RetentionTime(node)
+	}
+	return i.UnixMilli(node)
+}
+
 // Replica is what checkers ask of an open log: *storage.Log.
 type Replica interface {
 	TopicID() [16]byte // zero if it is not known

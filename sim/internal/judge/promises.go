@@ -150,7 +150,8 @@ func Promises() []Promise {
 			Limits: "The limits of P8 apply. A node cannot notice a change of a file that no " +
 				"manifest describes: it was changing, empty or seconds old at a crash, or Apache " +
 				"Kafka or an older release wrote it. A clock error of up to twice " +
-				"`clock.max.skew.ms` takes effect.",
+				"`clock.max.skew.ms` takes effect in the timestamps that brokers write, and in " +
+				"the expiry of offsets, transactions and tokens.",
 		},
 		{
 			ID: "P15", With: "three racks, each with a voter and a replica of every partition, " +

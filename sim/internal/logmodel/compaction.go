@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/inspect"
 )
 
 // The model of a log keeps the batches as they were written. What compaction takes from a replica,
@@ -108,7 +109,7 @@ func (b *Batch) HasForm(f Form) bool {
 // onCleaningBegan takes the start of a compaction: what it drops for its age it judges by this
 // moment.
 func (c *Cluster) onCleaningBegan(r *Replica, e *event.Event) {
-	r.Cleaning = Cleaning{From: e.Offset, Began: c.Inspector.UnixMilli(r.Node.ID)}
+	r.Cleaning = Cleaning{From: e.Offset, Began: inspect.RetentionTime(c.Inspector, r.Node.ID)}
 }
 
 // Cleaning is a compaction under way.

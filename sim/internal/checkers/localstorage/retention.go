@@ -3,6 +3,7 @@ package localstorage
 import (
 	"fmt"
 
+	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
@@ -22,7 +23,7 @@ func (c *Checker) checkRetention(r *logmodel.Replica, start int64) {
 	if img := c.Inspector.Image(r.Node.ID); img != nil {
 		keep = keep.Or(c.Configured(img, p.ID.Topic).Retention())
 	}
-	size, now := int64(0), c.Inspector.UnixMilli(r.Node.ID)
+	size, now := int64(0), inspect.RetentionTime(c.Inspector, r.Node.ID)
 	for i := len(r.Slots) - 1; i >= r.First; i-- {
 		b := r.At(i)
 		if b.Next <= r.LocalStart && b.IsRewritten() {

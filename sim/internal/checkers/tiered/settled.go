@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 	"github.com/lockstep/lockstep/sim/internal/oracle"
@@ -165,7 +166,7 @@ func (c *Checker) ageAndRest(r *logmodel.Replica, from, to int64) (ageMs, rest i
 	if newest < 0 {
 		return -1, rest
 	}
-	return c.Inspector.UnixMilli(r.Node.ID) - newest, rest
+	return inspect.RetentionTime(c.Inspector, r.Node.ID) - newest, rest
 }
 
 // uncopied names the leader's oldest segment that is not copied, if its copy is due.
@@ -226,7 +227,7 @@ func (c *Checker) unexpired(r *logmodel.Replica) (work string) {
 	if first >= r.FirstLocal() {
 		return "" // the log deletes whole local segments, as without tiering
 	}
-	keep, now := p.Topic.Retention(), c.Inspector.UnixMilli(r.Node.ID)
+	keep, now := p.Topic.Retention(), inspect.RetentionTime(c.Inspector, r.Node.ID)
 	for _, g := range p.Tier.Segments {
 		if g.State != oracle.CopyFinished || !slices.Contains(g.Batches, r.Slots[first].Batch) {
 			continue
