@@ -157,16 +157,32 @@ func (d *LogDir) isRewritten(t *journal.Target, done func(bool, error)) {
 		}
 		ReadFile(d.Disk(), path.Dir(t.Name)+"/"+epochFile, func(content []byte, _ error) {
 			epochs, _ := parseEpochs(content) // no evidence if it is missing or corrupt
-			isCopy := IsCorruptCopy(b, t.At(at.pos), at.offset, epochs)
-			if !isCopy || t.LastDiffers < at.pos+int64(len(b)) {
-				done(!isCopy, nil)
-				return
+			journaled, end := t.At(at.pos), at.pos+int64(len(b))
+			switch {
+			case !IsCorruptCopy(b, journaled, at.offset, epochs):
+				done(true, nil)
+			case t.LastDiffers >= end:
+				findBatch(t, t.LastDiffers, window, at, func(b record.Batch, _ chainLink, err error) {
+					done(b != nil && b.CheckCRC(), err)
+				})
+			case hasUnknownEpoch(b, journaled, epochs):
+				// The checkpoint may be as old as the journal. The next batch then confirms the epoch.
+				epoch := b.LeaderEpoch()
+				findBatch(t, end, window, at, func(b record.Batch, _ chainLink, err error) {
+					done(b != nil && b.CheckCRC() && b.LeaderEpoch() == epoch, err)
+				})
+			default:
+				done(false, nil)
 			}
-			findBatch(t, t.LastDiffers, window, at, func(b record.Batch, _ chainLink, err error) {
-				done(b != nil && b.CheckCRC(), err)
-			})
 		})
 	})
+}
+
+// hasUnknownEpoch reports whether neither the first batch of journaled nor the checkpoint has a
+// batch's leader epoch.
+func hasUnknownEpoch(b record.Batch, journaled record.Batch, epochs []EpochEntry) bool {
+	hasIt := func(e EpochEntry) bool { return e.Epoch == b.LeaderEpoch() }
+	return b.LeaderEpoch() != journaled.LeaderEpoch() && !slices.ContainsFunc(epochs, hasIt)
 }
 
 // IsCorruptCopy reports whether a segment's batch with a valid CRC is the first batch of journaled

@@ -84,6 +84,10 @@ func TestReplayChangesNoSegmentThatIsNewerThanTheJournal(t *testing.T) {
 			put(batches(0, 4, 0, 10), batches(4, 6, 1, 10))(n)
 			n.putFile("t-0/"+epochFile, marshalEpochs([]EpochEntry{{0, 0}, {1, 4}}))
 		},
+		"with its last batch rewritten, and an outdated checkpoint": func(n *node) {
+			put(batches(0, 6, 0, 10), batches(6, 10, 1, 10))(n)
+			n.putFile("t-0/"+epochFile, marshalEpochs([]EpochEntry{{0, 0}}))
+		},
 		"deleted by retention": func(n *node) {
 			n.disk.Lose(firstSegment)
 			n.putFile("t-0/"+fileName(8, logSuffix), nil)
