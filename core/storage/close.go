@@ -44,7 +44,7 @@ func (l *Log) Close(done func(error)) {
 				l.syncer.noteSynced(l.written)
 				l.env.Disk.SyncDir(l.dir, next)
 			},
-			l.manifest.saveAtClose)
+			l.manifest.saveIfRoom)
 	}, done)
 }
 

@@ -169,11 +169,12 @@ func (w *manifestWriter) saveSoon() {
 	})
 }
 
-// saveAtClose does not wait for the lateWriter. Most manifests are current, and need no write.
+// saveIfRoom does not wait for the lateWriter. Most manifests are current, and need no write.
 //
-// Counter-example without it: a segment rolls just before the shutdown, and another partition's
-// segment with the same offsets and epoch replaces it. The follower joins the ISR with those records.
-func (w *manifestWriter) saveAtClose(done func(error)) {
+// Counter-example without it at a log's close: a segment rolls just before the shutdown, and another
+// partition's segment with the same offsets and epoch replaces it. The follower joins the ISR with
+// those records.
+func (w *manifestWriter) saveIfRoom(done func(error)) {
 	if w.log.isFull() {
 		done(nil)
 		return

@@ -152,7 +152,8 @@ func (r *retention) queueDeletion(start int64, gone []*segment, done func(error)
 	l := r.log
 	remove := func(next func(error)) {
 		steps(next, l.saveTieredStart, l.manifest.save,
-			func(next func(error)) { r.deleteBelow(start, gone, next) })
+			func(next func(error)) { r.deleteBelow(start, gone, next) },
+			l.manifest.saveIfRoom) // until then a segment that returns would pass for the log's own
 	}
 	l.pipeline.queueTask("delete segments", func(next func(error)) { // behind the roll, which has the active segment settled first
 		l.upkeep.queue("delete segments", remove, done)
