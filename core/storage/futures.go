@@ -91,7 +91,7 @@ func (m *Manager) promote(f foundFuture, done func(error)) {
 		func(next func(error)) {
 			m.reopen(f.dir, f.partition, func(l *Log, err error) {
 				if err == nil {
-					err = m.adopt(l)
+					m.adopt(l)
 				}
 				next(err)
 			})

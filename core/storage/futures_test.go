@@ -2,7 +2,6 @@ package storage
 
 import (
 	"bytes"
-	"errors"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -126,7 +125,9 @@ func TestEveryCrashStateOfASwapHasTheWholeLog(t *testing.T) {
 					}
 					states++
 					c := newTwoDirs(t, a, b)
-					c.mustOpen()
+					if c.mustOpen(); c.m.strays.all.Len() > 0 {
+						t.Fatal("both directories had the log")
+					}
 					got := c.m.Get(testPartition)
 					if got == nil {
 						t.Fatalf("step %d: no log in %v and %v", step, a.Dirs, b.Dirs)
@@ -310,13 +311,6 @@ func TestLogsOfTwoTopicsOfOneName(t *testing.T) {
 	n.must("delete", func(done func(error)) { n.m.Delete(testPartition, done) })
 	if got := n.m.Get(testPartition); got == nil || got.TopicID() != [16]byte{2} {
 		t.Error("the other one is gone, too")
-	}
-	n.must("delete", func(done func(error)) { n.m.Delete(testPartition, done) })
-	n.create(n.dirs[0], testPartition, 3)
-	n.m.logs.Clear(false)
-	n.create(n.dirs[1], testPartition, 3)
-	if err := n.open(); !errors.Is(err, ErrTwice) || !strings.Contains(err.Error(), "t-0 is in a and in b") {
-		t.Errorf("two of one topic: %v", err)
 	}
 }
 

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 
@@ -13,7 +12,7 @@ import (
 	"github.com/lockstep/lockstep/core/internal/statelimit"
 )
 
-// ErrTwice is wrapped by OpenManager's error if a partition's log is in two directories.
+// ErrTwice is never returned: OpenManager keeps the newer of two logs of a partition.
 var ErrTwice = errors.New("storage: in two log directories")
 
 // OpenManager opens every log in the roots of the directories, one directory after the other. Where the last shutdown was clean its mark is
@@ -95,7 +94,7 @@ func (m *Manager) onLoaded(d *LogDir, err error) error {
 	if err == nil {
 		return nil
 	}
-	if errors.Is(err, ErrTwice) || !m.CanLose(d) {
+	if !m.CanLose(d) {
 		return err
 	}
 	m.Fail(d, err)
@@ -129,7 +128,15 @@ func (m *Manager) opened(err error, done func(*Manager, error)) {
 		return
 	}
 	m.tellStrays()
-	m.checkpointed(nil, func(error) { done(m, nil) })
+	m.checkpointed(nil, func(error) {
+		m.settleTwins(func(err error) {
+			if err != nil {
+				done(nil, err)
+				return
+			}
+			done(m, nil)
+		})
+	})
 }
 
 // openAll opens the logs of a directory, several at a time.
@@ -163,28 +170,12 @@ func (m *Manager) openAll(d *LogDir, names []string, done func(error)) {
 			m.reopen(d, found[i], func(l *Log, err error) {
 				if err == nil {
 					progress.add()
-					err = m.adopt(l)
+					m.adopt(l)
 				}
 				next(err)
 			})
 		}, done)
 	})
-}
-
-// adopt takes in a log that was found. Two logs of one partition may be of different topics, one of
-// which was deleted while its directory was offline: the metadata will tell which. A log that was
-// not made to its end may be of no topic.
-func (m *Manager) adopt(l *Log) error {
-	other := m.Get(l.partition)
-	if other == nil {
-		m.logs.ReplaceOrInsert(l)
-		return nil
-	}
-	if other.topicID == l.topicID && l.topicID != [16]byte{} {
-		return fmt.Errorf("%w: %s is in %s and in %s; move one copy out of the log directories", ErrTwice, l.partition, other.home.Path, l.home.Path)
-	}
-	m.rivals = append(m.rivals, l)
-	return nil
 }
 
 // parseLogDir is the partition whose log a directory named "topic-partition" holds.

@@ -45,6 +45,8 @@ func Open(e *env.Env, o OpenOptions, done func(*Log, error)) {
 
 var errMixed = errors.New("its files are from different moments, as in a copy of a running broker")
 
+var errNoRemoteProducers = errors.New("it is lost, and had the producers of the remote records")
+
 // opener carries out a plan. A crash after any of its steps leaves a log that can be opened.
 type opener struct {
 	*logReader
@@ -337,10 +339,22 @@ func (p *opener) loadProducers(next func(error)) {
 			next(err)
 			return
 		}
+		p.checkReplay(&s.replayed)
 		l.countProducers(0)
 		l.expireAborts()
 		l.snapshots.settle(reindex, next)
 	})
+}
+
+// checkReplay has a follower fetch the log again if its replay lacked the first producer snapshot.
+// A transaction that began in the remote records would otherwise not count as aborted.
+func (p *opener) checkReplay(r *replay) {
+	l, first := p.log, p.log.segments.first()
+	isLost := first.sums.snapshot != 0 && !slices.Contains(l.snapshots.offsets, first.base)
+	if l.cases.DistrustsReplay(l.logStart < first.base, isLost && r.from == first.base) {
+		l.manifest.isMixed, p.plan.IsShortened = true, true
+		l.reportFile(l.pathOf(first.base, snapshotSuffix), errNoRemoteProducers)
+	}
 }
 
 // updateManifest is the last write. A manifest may describe what recovery has changed, so it must
@@ -378,9 +392,13 @@ func (p *opener) finish(next func(error)) {
 	}
 	hasSnapshot := !l.keepProducers || slices.Contains(l.snapshots.offsets, l.next)
 	l.settled = plan.IsTrusted && plan.Lost == 0 && hasSnapshot
+	emitRecovered(l, plan.Lost)
+	next(nil)
+}
+
+func emitRecovered(l *Log, lost recovery.Size) {
 	l.env.Event.Emit(&event.Event{
 		Kind: event.Recovered, Partition: l.partition, TopicID: l.topicID, Peer: -1,
-		Epoch: l.LatestEpoch(), Offset: l.next, Len: int64(plan.Lost), Cases: l.cases.String(),
+		Epoch: l.LatestEpoch(), Offset: l.next, Len: int64(lost), Cases: l.cases.String(),
 	})
-	next(nil)
 }

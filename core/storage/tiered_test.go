@@ -346,3 +346,24 @@ func TestASegmentThatIsTruncatedAndFilledAgainIsYoung(t *testing.T) {
 		t.Errorf("the segment is %d ms old", age)
 	}
 }
+
+func TestAReplayWithoutTheSnapshotAtTheLocalStartMarksTheLog(t *testing.T) {
+	for _, isLost := range []bool{false, true} {
+		s := storyScene(t)
+		if s.offload(10); isLost {
+			s.disk.Lose(s.log.pathOf(10, snapshotSuffix))
+		}
+		if s.crash(); s.log.IsMixed() != isLost {
+			t.Errorf("the snapshot is lost: %t; the cases are %s", isLost, s.log.cases)
+		}
+	}
+}
+
+func TestTheManifestListsAllSegmentsWhenADeletionEnds(t *testing.T) {
+	s := storyScene(t)
+	s.log.SetCopiedUpTo(7)
+	s.must("delete", s.log.DeleteOldSegments)
+	if m := &s.log.manifest.stored; m.flags&listsAll == 0 || m.segments[0].base != 7 {
+		t.Errorf("manifest %+v", m)
+	}
+}

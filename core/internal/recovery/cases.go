@@ -15,6 +15,7 @@ const (
 	whatToRepair                   // for each segment that stays
 	trustLog                       // once, at the end
 	reportSnapshot                 // for each producer snapshot that the replay cannot parse
+	trustReplay                    // once, after the replay of the producer states
 )
 
 // action is the answer to a question.
@@ -112,6 +113,9 @@ type facts struct {
 
 	// reportSnapshot
 	hasChecksum bool // in the manifest, or from a clean shutdown
+
+	// trustReplay
+	lacksRemoteState bool // it began after remote records, and the snapshot there is lost
 }
 
 // table has all cases. docs/corruption.md lists them for operators.
@@ -189,6 +193,10 @@ var table = [...]row{
 	// A log writes a new snapshot in place, and records its checksum only after the fsync.
 	{"torn-snapshot", reportSnapshot, removeQuietly, "",
 		func(f *facts) bool { return !f.hasChecksum }},
+
+	// The local batches do not show the producers and open transactions of the remote ones.
+	{"lost-remote-producers", trustReplay, fetchAgain, "",
+		func(f *facts) bool { return f.lacksRemoteState }},
 }
 
 // Cases is a set of rows of the table.
@@ -209,6 +217,12 @@ func (c *Cases) match(q question, f *facts) *row {
 // not a part of Decide, because a log reads only the snapshots that a replay needs, when it does.
 func (c *Cases) ExcusesSnapshot(hasChecksum bool) bool {
 	return c.match(reportSnapshot, &facts{hasChecksum: hasChecksum}) != nil
+}
+
+// DistrustsReplay reports whether the producer states that a start has derived may be wrong, so
+// that the log counts as mixed. It is not a part of Decide, for the reason of ExcusesSnapshot.
+func (c *Cases) DistrustsReplay(followsRemote, lostSnapshot bool) bool {
+	return c.match(trustReplay, &facts{lacksRemoteState: followsRemote && lostSnapshot}) != nil
 }
 
 // DropsSwaps reports whether a log's .swap files are left from swaps that have ended. It is not a

@@ -251,7 +251,12 @@ func TestEachCaseHasAnExampleAndIsDocumented(t *testing.T) {
 		!swap.DropsSwaps(Complete, false) {
 		t.Error("a swap has ended only if the log has all segments of a complete manifest")
 	}
-	tested := []string{torn.String(), swap.String()}
+	var replay Cases
+	if replay.DistrustsReplay(true, false) || replay.DistrustsReplay(false, true) ||
+		!replay.DistrustsReplay(true, true) {
+		t.Error("a replay needs the first snapshot only after remote records")
+	}
+	tested := []string{torn.String(), swap.String(), replay.String()}
 	for _, e := range examples {
 		tested = append(tested, strings.Split(e.cases, ", ")...)
 	}

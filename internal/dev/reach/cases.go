@@ -32,6 +32,7 @@ var rareCases = map[string]string{
 	"returned-segment":          "needs the return of one kind of file",
 	"returned-swap":             "needs the return of one kind of file",
 	"short-segment":             "needs damage to one kind of file",
+	"lost-remote-producers":     "needs a lost snapshot at the local start, and a replay from there",
 	"mixed-before":              "needs a second start before the first fetch",
 	"mixed-manifest":            "needs an earlier version of one kind of file",
 	"mixed-segments":            "needs a copy of a running node",

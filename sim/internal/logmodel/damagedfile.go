@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
@@ -50,6 +51,19 @@ func (c *Cluster) Unrepaired(n *Node) string {
 		}
 	}
 	return ""
+}
+
+// hasTwins reports whether a damage has left a log in two log directories of its node.
+func (c *Cluster) hasTwins(r *Replica) bool {
+	dirs, ok := c.Inspector.(logDirs)
+	if !ok || r.Damage() == nil {
+		return false
+	}
+	files := dirs.DurableInLogDirs(r.Node.ID, r.Partition.Dir+storage.TopicIDFile)
+	return len(slices.DeleteFunc(files, func(b []byte) bool {
+		id, _ := storage.ParseTopicID(b)
+		return id != r.Partition.TopicID
+	})) > 1
 }
 
 // isWhole reports whether ReadLog has found all batches below an offset, and no foreign one.

@@ -64,6 +64,9 @@ func (c *Cluster) observeReplica(n *Node, e *event.Event) {
 		(e.Kind == event.Recovered || e.Kind == event.ReplicaRemoved) {
 		return // the directory has no topic yet: its broker or its disk died while it was made
 	}
+	if e.Kind == event.Recovered && c.hasTwins(r) {
+		return // the node sets one aside, and then reports the other again
+	}
 	c.On.Before[e.Kind].call(r, e)
 	if c.applyToReplica(r, e) {
 		c.On.After[e.Kind].call(r, e)
@@ -83,7 +86,7 @@ func (c *Cluster) applyToReplica(r *Replica, e *event.Event) bool {
 		r.Written = e.Offset
 	case event.Truncated:
 		c.onTruncated(r, e)
-	case event.Recovered:
+	case event.Recovered, event.LogAdopted: // the model has ignored the log while it had no topic id
 		c.onRecovered(r, e)
 	case event.LogStartMoved:
 		c.onLogStartMoved(r, e)

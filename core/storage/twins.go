@@ -1,0 +1,74 @@
+package storage
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+)
+
+// Two log directories may each have a log of one partition:
+//
+//   - The logs are of two topics of one name, and one was deleted while its directory was offline.
+//     They stay rivals until the metadata names the topic.
+//   - One log has no topic id, because its creation was interrupted or its files are stale. They
+//     stay rivals too, and the log with the id comes first.
+//   - They are twins, of one topic. No crash leaves those, but a copy of a broker that was moving
+//     the log does. The start keeps the newer twin, and sets the other aside as a stray.
+
+// adopt takes in a log that the start has found.
+func (m *Manager) adopt(l *Log) {
+	first := m.Get(l.partition)
+	if first == nil || precedes(l, first) {
+		m.logs.ReplaceOrInsert(l)
+		l = first
+	}
+	if l != nil {
+		m.rivals = append(m.rivals, l)
+	}
+}
+
+// precedes reports whether a log is more likely than its rival to be the partition's.
+func precedes(l, rival *Log) bool {
+	if areTwins(l, rival) {
+		byEpoch := cmp.Compare(l.EpochAt(l.next-1), rival.EpochAt(rival.next-1))
+		return cmp.Or(byEpoch, cmp.Compare(l.next, rival.next)) > 0
+	}
+	return l.topicID != [16]byte{} && rival.topicID == [16]byte{}
+}
+
+func areTwins(l, rival *Log) bool {
+	return l.topicID == rival.topicID && l.topicID != [16]byte{}
+}
+
+// settleTwins sets the older twins aside. Both logs may be outdated, so the broker counts as not
+// cleanly shut down. So it does if a rival without a topic id has records.
+func (m *Manager) settleTwins(done func(error)) {
+	var older []*Log
+	m.rivals = slices.DeleteFunc(m.rivals, func(l *Log) bool {
+		isTwin := areTwins(l, m.Get(l.partition))
+		if isTwin || l.topicID == [16]byte{} && l.next > 0 {
+			l.home.distrustMark()
+		}
+		if isTwin {
+			older = append(older, l)
+		}
+		return isTwin
+	})
+	sequence(len(older), func(i int, next func(error)) {
+		l, kept := older[i], m.Get(older[i].partition)
+		if kept == nil || !l.home.IsOnline() {
+			next(nil)
+			return
+		}
+		m.renameToStray(l, func(s *stray, err error) {
+			if err == nil {
+				reportFile(l.home.env, l.partition, path.Join(l.home.Path, l.dir), fmt.Errorf(
+					"%s has this log too, up to offset %d. This one ends at %d, and is set aside as %s",
+					kept.home.Path, kept.next, l.next, s.name))
+				emitRecovered(kept, 0) // the last such event may be the other twin's
+			}
+			next(m.failBrokenDirs())
+		})
+	}, done)
+}
