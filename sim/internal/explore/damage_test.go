@@ -1,8 +1,10 @@
 package explore
 
 import (
+	"os"
 	"path"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -120,6 +122,24 @@ func TestSampleOfDamagesResumes(t *testing.T) {
 		}
 		if l := state.Levels[0]; l.Passed+l.Failed != sample || ran != 4-sample {
 			t.Errorf("a sample of %d took %d runs: %+v", sample, ran, *l)
+		}
+	}
+}
+
+func TestTheSceneWithMovesBringsMovedLogsBack(t *testing.T) {
+	scene, err := os.ReadFile("testdata/moves.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	trials, failure := newSearch(t, string(scene)).listDamages()
+	if failure != nil {
+		t.Fatalf("a control has not passed:\n%s", Text(failure))
+	}
+	for _, dir := range []string{"-future/", "-delete/", "plain-0/", "compacted-0/"} {
+		if !slices.ContainsFunc(trials, func(x trial) bool {
+			return x.damage.Damage == schedule.Returned && strings.HasSuffix(x.damage.File, dir)
+		}) {
+			t.Errorf("no directory that ends with %s returns", dir)
 		}
 	}
 }
