@@ -172,7 +172,8 @@ func (b *Broker) openLogs(done func(error)) {
 		d.IsShort, d.MayBeTiered = isShort, b.cfg.TieredEnabled()
 		d.JournalBytes = b.cfg.JournalBytes()
 	}
-	storage.OpenManager(b.forRetention(b.env), b.dirs, b.logConfig, func(logs *storage.Manager, err error) {
+	e := b.forRetention(b.env)
+	storage.OpenManager(e, b.dirs, b.logConfig, func(logs *storage.Manager, err error) {
 		if err != nil {
 			done(fmt.Errorf("opening the logs: %w", err))
 			return

@@ -75,8 +75,8 @@ func (b *Broker) readDirectory(d *storage.LogDir, found *Directory, next func(er
 }
 
 // readIdentity reads a directory's meta.properties. Next to the metadata log, it writes a lost,
-// corrupt or unreadable one again from this node's saved identity. A valid file always wins, because
-// the operator may have changed it.
+// corrupt or unreadable one again from this node's saved identity. A valid file always wins,
+// because the operator may have changed it.
 func (b *Broker) readIdentity(d *storage.LogDir, done func(storage.MetaProperties, error)) {
 	storage.ReadMetaProperties(d.Disk(), func(m storage.MetaProperties, cause error) {
 		isLost := errors.Is(cause, disk.ErrNotExist) || errors.Is(cause, storage.ErrCorrupt) ||

@@ -113,7 +113,7 @@ func TestAMissingLogDirectoryIsNotServedAsEmpty(t *testing.T) {
 }
 
 // Something has removed meta.properties alone, and the broker writes it again. Without its saved
-// identity it stops before it changes anything, and has the records once the directory is formatted.
+// identity it stops before it changes anything, and has the records again after a format.
 func TestADirectoryWithoutItsMetaPropertiesKeepsItsRecords(t *testing.T) {
 	t.Parallel()
 	p := single(t)

@@ -20,8 +20,10 @@ func TestOnlyAConfirmedLeaderReturnsOffsetOutOfRange(t *testing.T) {
 		want              *kerr.Error
 		within            time.Duration
 	}{
-		"it leads":           {want: kerr.OffsetOutOfRange, within: 20 * time.Millisecond},
-		"it has a successor": {before: depose, want: kerr.NotLeaderForPartition, within: 2 * roundTimeout},
+		"it leads": {want: kerr.OffsetOutOfRange, within: 20 * time.Millisecond},
+		"it has a successor": {
+			before: depose, want: kerr.NotLeaderForPartition, within: 2 * roundTimeout,
+		},
 		"it learns of its successor": {
 			before: depose, meanwhile: func(c *cluster) { c.publish(1) },
 			want: kerr.NotLeaderForPartition, within: 20 * time.Millisecond,

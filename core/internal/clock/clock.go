@@ -93,9 +93,9 @@ func (c *Clock) Correct(machineMs int64) int64 {
 	return machineMs
 }
 
-// ForRetention returns the loop for the logs, whose time is never ahead of the majority's. A delayed
-// message makes the majority's time seem earlier, which here only delays a deletion. Other code
-// keeps a machine's time that is near: else such a delay would move a right clock.
+// ForRetention returns the loop for the logs, whose time is never ahead of the majority's. A
+// delayed message makes the majority's time seem earlier, which here only delays a deletion. Other
+// code keeps a machine's time that is near: else such a delay would move a right clock.
 func (c *Clock) ForRetention() scheduler.Loop { return retentionLoop{c} }
 
 type retentionLoop struct{ *Clock }
