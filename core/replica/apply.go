@@ -105,7 +105,7 @@ func (m *Manager) applyDelta(d *metadata.Delta) {
 // storage.Manager.HasLost. What one has that could not be read at the start is not: then only a partition that was created since has none.
 //
 // Counter-example: the disk with B's replica cannot be read. The partition goes to C and returns to B, which makes a log of it on another disk. With the first disk
-// back B finds two, and does not start.
+// back B finds two, and can keep only one.
 func (m *Manager) hasNoLog(d *metadata.Delta, id event.Partition) bool {
 	if !m.hasUnread {
 		return true

@@ -129,27 +129,18 @@ func (m *Manager) StrayDir(p event.Partition, topicID [16]byte) *LogDir {
 
 // moveToStray sets aside a log that no partition uses.
 func (m *Manager) moveToStray(l *Log, done func(error)) {
-	d, size := l.home, l.Size()
-	m.renameToStray(l, func(s *stray, err error) {
-		if err == nil {
-			d.env.Event.Emit(&event.Event{
-				Kind: event.LogSetAside, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1,
-				Offset: l.written, Len: size, Note: d.Path + "/" + s.name,
-			})
-		}
-		done(err)
-	})
-}
-
-// renameToStray closes a log and gives its directory the name of a stray.
-func (m *Manager) renameToStray(l *Log, done func(*stray, error)) {
 	d := l.home
 	s := &stray{home: d, name: m.strayName(l), key: strayKey{l.topicID, l.partition.Index}}
+	size := l.Size()
 	m.leaving = append(m.leaving, l)
 	steps(func(err error) {
 		m.leaving = slices.DeleteFunc(m.leaving, func(other *Log) bool { return other == l })
-		d.onError(err)
-		done(s, err)
+		if d.onError(err); err == nil {
+			d.env.Event.Emit(&event.Event{
+				Kind: event.LogSetAside, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1, Offset: l.written, Len: size, Note: d.Path + "/" + s.name,
+			})
+		}
+		done(err)
 	},
 		l.Close,
 		func(next func(error)) {

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -31,10 +30,21 @@ func (m *Manager) adopt(l *Log) {
 // precedes reports whether a log is more likely than its rival to be the partition's.
 func precedes(l, rival *Log) bool {
 	if areTwins(l, rival) {
-		byEpoch := cmp.Compare(l.EpochAt(l.next-1), rival.EpochAt(rival.next-1))
-		return cmp.Or(byEpoch, cmp.Compare(l.next, rival.next)) > 0
+		return slices.Compare(rankOf(l), rankOf(rival)) > 0
 	}
 	return l.topicID != [16]byte{} && rival.topicID == [16]byte{}
+}
+
+// rankOf orders twins. Those with one end are from a copy by hand, which may be unfinished.
+func rankOf(l *Log) []int64 {
+	var whole, known int64
+	if len(l.corruption.current()) == 0 && !l.IsStartInDoubt() {
+		whole = 1
+	}
+	if _, isKnown := l.home.points[l.partition]; isKnown {
+		known = 1 // its directory has its log start offset
+	}
+	return []int64{int64(l.EpochAt(l.next - 1)), l.next, whole, -l.segments.first().base, known}
 }
 
 func areTwins(l, rival *Log) bool {
@@ -56,19 +66,36 @@ func (m *Manager) settleTwins(done func(error)) {
 		return isTwin
 	})
 	sequence(len(older), func(i int, next func(error)) {
-		l, kept := older[i], m.Get(older[i].partition)
-		if kept == nil || !l.home.IsOnline() {
-			next(nil)
-			return
-		}
-		m.renameToStray(l, func(s *stray, err error) {
-			if err == nil {
-				reportFile(l.home.env, l.partition, path.Join(l.home.Path, l.dir), fmt.Errorf(
-					"%s has this log too, up to offset %d. This one ends at %d, and is set aside as %s",
-					kept.home.Path, kept.next, l.next, s.name))
-				emitRecovered(kept, 0) // the last such event may be the other twin's
-			}
-			next(m.failBrokenDirs())
-		})
+		m.setTwinAside(older[i], func() { next(m.failBrokenDirs()) })
 	}, done)
+}
+
+// setTwinAside makes a log a stray without a topic id, so that no partition takes it back.
+//
+// Counter-example with the id: the other twin's disk is missing at a later start. The stray leads
+// in a new epoch, and so is the newer twin when that disk is back.
+func (m *Manager) setTwinAside(l *Log, done func()) {
+	d, kept := l.home, m.Get(l.partition)
+	if kept == nil || !d.IsOnline() {
+		done()
+		return
+	}
+	if l.segments.first().base < kept.segments.first().base {
+		kept.manifest.hasLostFirst = true
+	}
+	s := &stray{home: d, name: m.strayName(l)}
+	steps(func(err error) {
+		if d.onError(err); err == nil {
+			reportFile(d.env, l.partition, path.Join(d.Path, l.dir), fmt.Errorf(
+				"%s has this log too, up to offset %d. This one ends at %d, and is set aside as %s",
+				kept.home.Path, kept.next, l.next, s.name))
+			emitRecovered(kept, 0) // the last such event may be the other twin's
+		}
+		done()
+	},
+		l.Close,
+		func(next func(error)) { removeFile(d.Disk(), l.path(partitionMetadataFile), next) },
+		func(next func(error)) { d.Disk().SyncDir(l.dir, next) },
+		func(next func(error)) { d.Disk().Rename(l.dir, s.name, next) },
+		func(next func(error)) { m.strays.add(s); d.Disk().SyncDir(".", next) })
 }

@@ -43,12 +43,30 @@ func TestStartKeepsTheNewerOfTwoLogsOfOneTopic(t *testing.T) {
 		if l := n.m.Get(testPartition); l.home != n.dirs[c.kept] || len(n.m.rivals) > 0 {
 			t.Errorf("%s: the log is in %s, with %d rivals", name, l.home.Path, len(n.m.rivals))
 		}
-		if d := n.m.StrayDir(testPartition, [16]byte{1}); d != n.dirs[1-c.kept] {
-			t.Errorf("%s: the stray is in %v", name, d)
+		isStray := func(file string) bool { return strings.Contains(file, straySuffix+"/") }
+		if !slices.ContainsFunc(n.disks[1-c.kept].Names(), isStray) {
+			t.Errorf("%s: there is no stray", name)
 		}
 		isReport := func(e event.Event) bool { return strings.Contains(e.Note, "has this log too") }
 		if epoch := n.m.CleanShutdownEpoch(); epoch != -1 || !slices.ContainsFunc(n.events, isReport) {
 			t.Errorf("%s: clean epoch %d, events %v", name, epoch, n.events)
+		}
+		if n.mustOpen(); n.m.StrayDir(testPartition, [16]byte{1}) != nil {
+			t.Errorf("%s: the partition may take the stray back", name)
+		}
+	}
+}
+
+func TestAnUnfinishedCopyDoesNotReplaceTheLog(t *testing.T) {
+	for _, hasManifest := range []bool{false, true} {
+		n := withLogs(t, [2][]int32{make([]int32, 30), make([]int32, 30)})
+		if n.disks[0].Lose(firstSegment); !hasManifest {
+			n.disks[0].Lose("t-0/" + ManifestFile)
+			n.disks[0].Lose(generationFile)
+		}
+		n.mustOpen()
+		if l := n.m.Get(testPartition); l.home != n.dirs[1] || l.segments.tree.Len() < 2 {
+			t.Errorf("the log is in %s, with %d segments", l.home.Path, l.segments.tree.Len())
 		}
 	}
 }
