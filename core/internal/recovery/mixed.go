@@ -1,6 +1,9 @@
 package recovery
 
-import "slices"
+import (
+	"math"
+	"slices"
+)
 
 // A copy of a running broker has each file from another moment, and a second pass of rsync keeps
 // files that the log has removed since. The manifest shows both.
@@ -93,7 +96,8 @@ func (d *decision) isMisfit(i int) bool {
 	}
 	if d.f.Listing == Complete { // a roll begins a segment where the last one ends
 		isCut := d.Cut != nil && (d.Cut.Segment < i || d.Cut.Segment == i && d.Cut.Run < 0)
-		return end.Overlaps || !isCut && end.Kind == Valid && end.To != g.Base
+		leaps := len(g.Runs) > 0 && g.Runs[0].To-end.To > math.MaxInt32 // no segment holds that gap
+		return end.Overlaps || !isCut && !leaps && end.Kind == Valid && end.To != g.Base
 	}
 	return end.Overlaps || contradicts(before, d.f.Checkpoint)
 }
