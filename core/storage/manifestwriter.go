@@ -24,6 +24,7 @@ type manifestWriter struct {
 	hasGap   bool // see noteGap
 
 	isMixed      bool // see Log.IsMixed
+	wasMixed     bool // and a truncation has still to remove those files
 	hasLostFirst bool // recovery has set the first segment aside, on the manifest's word alone
 
 	isRenamed bool // since the last syncWithdrawal
@@ -45,6 +46,7 @@ func (l *Log) IsDescribed() bool { return !l.manifest.isDue && l.active.size > 0
 // AcceptStart ends that doubt.
 func (l *Log) AcceptStart() {
 	if w := &l.manifest; l.IsStartInDoubt() {
+		w.wasMixed = w.isMixed && len(l.segments.dropped) > 0
 		w.isLost, w.hasLostFirst, w.isMixed = false, false, false
 		w.saveSoon()
 	}
@@ -65,7 +67,8 @@ func (w *manifestWriter) current() manifest {
 	m.hasGap = w.hasGap
 	m.segments = make([]description, 0, l.segments.tree.Len())
 	hasFile := func(g *segment) bool { return g.file != nil }
-	isPartial := len(l.retention.leaving) > 0 || slices.ContainsFunc(l.segments.dropped, hasFile)
+	isDropping := slices.ContainsFunc(l.segments.dropped, hasFile)
+	isPartial := len(l.retention.leaving) > 0 || isDropping
 	lacksOne := false
 	l.segments.tree.Ascend(func(g *segment) bool {
 		d := description{g.base, g.size, g.sums, g.maxTimestamp, g.maxTimestampOffset}
@@ -86,7 +89,7 @@ func (w *manifestWriter) current() manifest {
 	if !isPartial {
 		m.flags |= listsAll
 	}
-	if w.isMixed {
+	if w.isMixed || w.wasMixed && isDropping {
 		m.flags |= isMixed
 	}
 	if n := len(m.segments); n > 0 {
@@ -106,7 +109,7 @@ func (w *manifestWriter) save(done func(error)) {
 		done(nil)
 		return
 	}
-	if len(m.segments) == 0 {
+	if len(m.segments) == 0 && m.flags&isMixed == 0 {
 		w.withdraw(done)
 		return
 	}

@@ -367,3 +367,21 @@ func TestTheManifestListsAllSegmentsWhenADeletionEnds(t *testing.T) {
 		t.Errorf("manifest %+v", m)
 	}
 }
+
+func TestEveryCrashStateOfEmptyingAMixedLogKeepsItsMark(t *testing.T) {
+	s := storyScene(t)
+	s.log.manifest.isMixed = true
+	s.log.manifest.saveSoon()
+	s.wait(3 * lateWriteDelay)
+	s.eachCrash(func(done func(error)) {
+		s.log.TruncateFullyAndStartAt(0, done)
+		s.log.AcceptStart()
+	}, func(_ *node, l *Log) {
+		if l.Size() > 0 && !l.IsMixed() {
+			t.Fatalf("the log has %d bytes, and the cases %s", l.Size(), l.cases)
+		}
+	})
+	if s.crash(); s.log.IsMixed() {
+		t.Error("the emptied log is mixed")
+	}
+}

@@ -227,7 +227,7 @@ func (t *truncator) saveLoweredStart(done func(error)) {
 
 func (t *truncator) end(err error) {
 	if t.pending--; t.pending == 0 && err == nil {
-		t.log.segments.dropped = nil
+		t.log.segments.dropped, t.log.manifest.wasMixed = nil, false
 	}
 }
 
