@@ -165,7 +165,6 @@ var edges = map[string]map[string]string{
 	"core/internal/metaweight": {"core/metadata": "what it weighs", "core/auth": "ACLs"},
 	"core/internal/loginfo": {
 		kafka + "kmsg": "heartbeats carry queries and reports", kafka + "kbin": "their encoding",
-		"core/internal/tagged": "our tagged fields",
 	},
 	"core/internal/probe": {"network": "connections that are opened and closed"},
 	"core/internal/yield": {"core/env": "the loop", "core/buggify": "the name of its site"},

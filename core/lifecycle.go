@@ -198,9 +198,6 @@ func (l *lifecycle) heartbeat() {
 		req.CordonedLogDirs = l.broker.closedDirs() // no new replicas there (KIP-1066)
 	}
 	loginfo.SetReports(req, l.broker.logReports(l.queries))
-	if len(l.queries) > 0 {
-		loginfo.SetPrompt(req)
-	}
 	state, operation := l.broker.reportedDisk()
 	handover.SetDisk(req, state, operation)
 	handover.SetStalledLinks(req, l.broker.stalledLinks())

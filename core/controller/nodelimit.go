@@ -99,7 +99,7 @@ func (c *Controller) forgetBroker(id int32) {
 	}
 	delete(c.recoveries.registered, id)
 	delete(c.recoveries.replaced, id)
-	delete(c.recoveries.traits, id)
+	delete(c.recoveries.mute, id)
 	delete(c.halfAlive.holds, id)
 	delete(c.halfAlive.demotions, id)
 	c.failover.absences = absencesExcept(c.failover.absences, id)

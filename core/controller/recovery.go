@@ -48,25 +48,10 @@ type incarnation struct {
 	epoch  int64
 }
 
-// traits are what the heartbeats of one process of a broker have shown.
-type traits struct {
-	epoch    int64 // the broker epoch
-	isMute   bool  // its heartbeats have no reports
-	isPrompt bool  // see loginfo.IsPrompt
-}
-
-// traitsOf returns the traits of a broker's process, or none if it has shown none.
-func (r *recoveries) traitsOf(broker int32, epoch int64) traits {
-	if t := r.traits[broker]; t.epoch == epoch {
-		return t
-	}
-	return traits{epoch: epoch}
-}
-
 // recoveries is the state of all recoveries in one controller epoch.
 type recoveries struct {
 	all        *btree.BTreeG[*recovery]
-	traits     map[int32]traits            // by broker
+	mute       map[int32]int64             // by broker: the broker epoch whose heartbeats have no reports
 	replaced   map[int32]bool              // brokers that registered a new directory in place of another
 	registered map[int32]scheduler.Instant // by broker: when its last process registered
 	due        bool                        // a turn of its own will look at all recoveries
@@ -76,7 +61,7 @@ type recoveries struct {
 func newRecoveries() *recoveries {
 	less := func(a, b *recovery) bool { return a.id.Compare(b.id) < 0 }
 	return &recoveries{
-		all: btree.NewG(16, less), traits: map[int32]traits{}, replaced: map[int32]bool{},
+		all: btree.NewG(16, less), mute: map[int32]int64{}, replaced: map[int32]bool{},
 		registered: map[int32]scheduler.Instant{},
 	}
 }
@@ -123,13 +108,10 @@ func (r *recovery) isOf(p *metadata.Partition) bool {
 // takeReports stores the reports in a broker's heartbeat.
 func (c *Controller) takeReports(req *kmsg.BrokerHeartbeatRequest) {
 	reports, ok := loginfo.Reports(req)
-	t := c.recoveries.traitsOf(req.BrokerID, req.BrokerEpoch)
-	if !ok && !t.isMute {
-		t.isMute = true
+	if epoch, known := c.recoveries.mute[req.BrokerID]; !ok && (!known || epoch != req.BrokerEpoch) {
+		c.recoveries.mute[req.BrokerID] = req.BrokerEpoch
 		c.recoverSoon()
 	}
-	t.isPrompt = t.isPrompt || loginfo.IsPrompt(req)
-	c.recoveries.traits[req.BrokerID] = t
 	for i := range reports {
 		report := &reports[i]
 		topic := c.img.TopicByID(report.TopicID)
@@ -168,7 +150,8 @@ func (c *Controller) queriesFor(b *metadata.Broker) (queries []loginfo.Query) {
 }
 
 func (c *Controller) isMute(b *metadata.Broker) bool {
-	return c.recoveries.traitsOf(b.ID, b.Epoch).isMute
+	epoch, known := c.recoveries.mute[b.ID]
+	return known && epoch == b.Epoch
 }
 
 // hasNotLed reports whether the winner of an unclean election is known not to have recovered. The
@@ -179,8 +162,7 @@ func (c *Controller) hasNotLed(p *metadata.Partition) bool {
 		return false
 	}
 	b := c.img.Broker(p.Leader)
-	return b != nil &&
-		(names(b.Features, PromptRecovery) || c.recoveries.traitsOf(b.ID, b.Epoch).isPrompt)
+	return b != nil && names(b.Features, PromptRecovery)
 }
 
 // PromptRecovery is in the registration of a broker that reports the end of a recovery at once. It

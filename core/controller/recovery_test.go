@@ -430,11 +430,7 @@ func TestAnOlderWinnerStaysEligibleAlthoughItNeverReportsItsRecovery(t *testing.
 func TestANewControllerKnowsThatASilentWinnerHasNotLed(t *testing.T) {
 	w := outage(t, nil)
 	w.crashed(1, 5)
-	req := registration(2, 1)
-	req.Features = append(req.Features, kmsg.BrokerRegistrationRequestFeature{Name: PromptRecovery})
-	w.logs[2] = logTo(7)
-	w.register(req)
-	w.heartbeat(2)
+	w.crashed(2, 7)
 	w.wait(5 * time.Minute)
 	w.expectLeader(2)
 	w.failOver(9)

@@ -204,6 +204,9 @@ func registration(id int32, incarnation byte) *kmsg.BrokerRegistrationRequest {
 // register registers an incarnation and returns its epoch.
 func (w *world) register(req *kmsg.BrokerRegistrationRequest) int64 {
 	w.t.Helper()
+	if !w.hasOldBrokers {
+		req.Features = append(req.Features, kmsg.BrokerRegistrationRequestFeature{Name: PromptRecovery})
+	}
 	resp := got(w, w.RegisterBroker, req)
 	if resp.ErrorCode != 0 {
 		w.t.Fatalf("registration of %d: error %d", req.BrokerID, resp.ErrorCode)
@@ -233,9 +236,6 @@ func (w *world) heartbeat(id int32, change ...func(*kmsg.BrokerHeartbeatRequest)
 		return resp
 	}
 	loginfo.SetReports(req, all)
-	if !w.hasOldBrokers {
-		loginfo.SetPrompt(req)
-	}
 	return got(w, w.BrokerHeartbeat, req)
 }
 

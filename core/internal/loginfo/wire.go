@@ -3,8 +3,6 @@ package loginfo
 import (
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"github.com/lockstep/lockstep/core/internal/tagged"
 )
 
 // tag is the tagged field in BrokerHeartbeat requests and responses, far from Kafka's own. Another
@@ -16,18 +14,6 @@ import (
 // Arrays are compact. A broker sends the field with every heartbeat, to show that it responds to
 // queries.
 const tag = 0x4c53
-
-// promptTag is a one-byte field next to a broker's reports. With it the broker promises to report
-// the end of its recovery as soon as it leads. Other brokers do that with their next ISR change.
-const promptTag = 0x4c5f
-
-// SetPrompt marks a heartbeat of a broker that reports the end of a recovery at once.
-func SetPrompt(req *kmsg.BrokerHeartbeatRequest) { req.UnknownTags.Set(promptTag, []byte{1}) }
-
-// IsPrompt reports whether a heartbeat has the mark of SetPrompt.
-func IsPrompt(req *kmsg.BrokerHeartbeatRequest) bool {
-	return tagged.Find(&req.UnknownTags, promptTag) != nil
-}
 
 // MaxQueries bounds the queries in one response, and so the reports in one request.
 const MaxQueries = 1000
