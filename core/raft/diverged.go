@@ -87,12 +87,20 @@ func (f *fetcher) truncateSafely(leader SnapshotID) {
 	}
 }
 
+// keptTail identifies the records of a finished copy. On a slow disk the copy outlasts the fetch
+// timeout, so the node truncates only when a leader reports the divergence again.
+type keptTail struct {
+	from, end int64
+	lastEpoch int32
+}
+
 // keepTail copies the records from an offset on, and then truncates them if the node still follows
 // the same leader. They are rarely committed, but nothing shows that: voters that return to old
 // snapshots of their disks hold an ordinary election.
 func (f *fetcher) keepTail(from int64) {
 	n, generation := f.n, f.generation
-	if from >= n.log.LogEndOffset() {
+	tail := keptTail{from, n.log.LogEndOffset(), n.lastEpoch()}
+	if from >= tail.end || f.kept == tail {
 		f.truncate(from)
 		return
 	}
@@ -108,6 +116,9 @@ func (f *fetcher) keepTail(from int64) {
 				n.env.Event.Emit(&event.Event{Kind: event.MetadataSetAside, Peer: -1,
 					Partition: event.MetadataPartition, TopicID: metadataTopicID,
 					Epoch: n.election.epoch, Offset: from, Len: c.Records, Note: c.Path})
+			}
+			if err == nil {
+				f.kept = tail
 			}
 			if err == nil && generation == f.generation {
 				f.truncate(from)

@@ -34,6 +34,7 @@ type fetcher struct {
 	sentAt      scheduler.Instant
 
 	truncating  bool
+	kept        keptTail
 	truncations int   // so far
 	leaderHW    int64 // latest high watermark that the leader told
 	download    *download

@@ -372,3 +372,21 @@ func FuzzParseLineage(f *testing.F) {
 	f.Add(lineage{7, []fork{{epoch: 3}}}.appendTags(make([]byte, 10)))
 	f.Fuzz(func(_ *testing.T, b []byte) { parseLineage(b) })
 }
+
+func TestVoterTruncatesAlthoughItsCopyOutlastsTheFetchTimeout(t *testing.T) {
+	for seed := range uint64(3) {
+		c := newControllers(t, seed, 3, 3, true)
+		c.awaitCaughtUp()
+		old := c.leader()
+		c.cutOff(old.m.id)
+		c.append()
+		c.await("successor", func() bool { return c.leader() != nil && c.leader() != old })
+		c.commitMore()
+		old.m.disk.SetSlow(500)
+		c.heal()
+		c.await("truncation", func() bool { return old.next == c.end })
+		if recordsInTruncated(old.m.disk) == 0 {
+			t.Errorf("seed %d: the voter has no copy", seed)
+		}
+	}
+}
