@@ -21,6 +21,7 @@ type roundWait struct {
 // outcome within a second. It returns false if the leader is confirmed, or no witness exists.
 func (p *Partition) Confirm(done func(isConfirmed bool)) (waits bool) {
 	if p.m.barriers.areAbsent && p.IsUnderMinISR() {
+		p.BeginRound()
 		p.SeekWitness(p.m.loop.Now().Add(roundTimeout)) // the controller may have been upgraded
 		return false
 	}
