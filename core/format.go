@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
@@ -85,7 +86,7 @@ func (b *Broker) readIdentity(d *storage.LogDir, done func(storage.MetaPropertie
 			done(m, cause)
 			return
 		}
-		b.readSavedIdentity(d.Disk(), func(saved storage.MetaProperties, ok bool) {
+		readSavedIdentity(d.Disk(), b.cfg.NodeID, func(saved storage.MetaProperties, ok bool) {
 			if !ok {
 				done(m, cause)
 				return
@@ -101,14 +102,14 @@ func (b *Broker) readIdentity(d *storage.LogDir, done func(storage.MetaPropertie
 
 // readSavedIdentity finds none without the metadata log: a voter must not keep its directory id
 // after it has lost its records.
-func (b *Broker) readSavedIdentity(d disk.Disk, done func(m storage.MetaProperties, ok bool)) {
+func readSavedIdentity(d disk.Disk, node int32, done func(m storage.MetaProperties, ok bool)) {
 	raft.HasLog(d, func(hasLog bool, err error) {
 		if !hasLog || err != nil {
 			done(storage.MetaProperties{}, false)
 			return
 		}
 		storage.ReadFile(d, raft.CommittedFile, func(content []byte, _ error) {
-			done(raft.SavedIdentity(content, b.cfg.NodeID))
+			done(raft.SavedIdentity(content, node))
 		})
 	})
 }
@@ -207,7 +208,7 @@ func Format(e *env.Env, cfg *config.Config, f Formatting, done func(storage.Meta
 		}
 	}
 	w.found = make([]storage.MetaProperties, len(w.disks))
-	async.InOrder([]func(func(error)){w.read, w.write}, func(err error) { done(w.found[0], err) })
+	async.InOrder([]func(func(error)){w.restore, w.read, w.write}, func(err error) { done(w.found[0], err) })
 }
 
 // formatter is a Format under way.
@@ -217,6 +218,27 @@ type formatter struct {
 	f     Formatting
 	disks []disk.Disk              // that of the metadata log first
 	found []storage.MetaProperties // empty: not formatted
+}
+
+// restore writes a lost meta.properties again, so that a dynamic voter keeps its vote. It does not
+// if the operator names other ids.
+func (w *formatter) restore(done func(error)) {
+	d := w.disks[0]
+	storage.ReadMetaProperties(d, func(_ storage.MetaProperties, err error) {
+		if !errors.Is(err, disk.ErrNotExist) {
+			done(nil)
+			return
+		}
+		readSavedIdentity(d, w.cfg.NodeID, func(saved storage.MetaProperties, ok bool) {
+			isSame := cmp.Or(w.f.ClusterID, saved.ClusterID) == saved.ClusterID &&
+				cmp.Or(w.f.DirectoryID, saved.DirectoryID) == saved.DirectoryID
+			if !ok || !isSame {
+				done(nil)
+				return
+			}
+			storage.WriteMetaProperties(d, saved, done)
+		})
+	})
 }
 
 // read finds out which directories are formatted, and of which cluster.

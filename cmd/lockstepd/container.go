@@ -97,7 +97,8 @@ func containerVariables(args []string) (map[string]string, error) {
 // kafka-storage does.
 func prepareDirectories(node container.Node, arguments string, stderr io.Writer) error {
 	cfg, args := node.Config, append(splitArguments(arguments), node.FormatArgs...)
-	if m, isLost := lostIdentity(cfg); isLost { // else the directory would get another id below
+	// Without this the directory would get another id below. CLUSTER_ID may correct a wrong one.
+	if m, isLost := lostIdentity(cfg); isLost && m.ClusterID == node.ClusterID {
 		file := filepath.Join(cfg.LogDir, storage.MetaPropertiesFile)
 		fmt.Fprintf(stderr, "warning: %s is lost or corrupt; writing it again\n", file)
 		if err := os.WriteFile(file, storage.MarshalMetaProperties(m), 0o644); err != nil {

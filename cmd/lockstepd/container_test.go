@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 )
@@ -55,5 +56,26 @@ func TestBitnamiContainerAuthenticatesItsUsers(t *testing.T) {
 		if out, err := tool.CombinedOutput(); tool.ProcessState.ExitCode() != c.exit {
 			t.Errorf("%v: %v: %s", c, err, out)
 		}
+	}
+}
+
+func TestContainerRestoresALostIdentityWithItsClusterID(t *testing.T) {
+	t.Parallel()
+	port := freePorts(t, 1)[0]
+	variables := []string{
+		"container", "KAFKA_NODE_ID=1", "STORAGE_FORMAT_ARGS=--standalone",
+		fmt.Sprintf("KAFKA_LISTENERS=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:%d", port),
+		fmt.Sprintf("KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=127.0.0.1:%d", port),
+	}
+	dir := t.TempDir()
+	for i, id := range []string{"my-cluster-1", ""} {
+		p := newProc(t, "container", append(variables, "KAFKA_LOG_DIRS="+dir, "CLUSTER_ID="+id)...)
+		p.start()
+		p.awaitLog("Transitioning from RECOVERY to RUNNING")
+		if p.awaitLog("cluster my-cluster-1"); i > 0 {
+			p.awaitLog("writing it again")
+		}
+		p.terminate()
+		mustSucceed(t, os.Remove(filepath.Join(dir, "meta.properties")))
 	}
 }

@@ -134,6 +134,13 @@ func TestADirectoryWithoutItsMetaPropertiesKeepsItsRecords(t *testing.T) {
 	if after, _ := os.ReadFile(file); string(after) != string(before) {
 		t.Fatalf("the file has %q, and had %q", after, before)
 	}
+	mustSucceed(t, os.Remove(file))
+	write(t, filepath.Join(p.dir, "server.properties"),
+		"controller.quorum.voters=1@localhost:9093\nlog.dirs="+p.data()+"\n")
+	mustRun(t, p.dir, "format", "-c", "server.properties", "--ignore-formatted")
+	if after, _ := os.ReadFile(file); string(after) != string(before) {
+		t.Fatalf("after a format the file has %q, and had %q", after, before)
+	}
 	mustSucceed(t, os.Remove(filepath.Join(p.data(), "metadata-committed-offset")))
 	for range 2 {
 		if err := os.Remove(file); err != nil && !errors.Is(err, os.ErrNotExist) {

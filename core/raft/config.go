@@ -35,8 +35,8 @@ type Config struct {
 	AutoJoin     bool       // it asks the leader to be made one (controller.quorum.auto.join.enable)
 	Endpoints    []Endpoint // where its controller listens
 	ListenerName string     // the listener by which controllers reach each other
-	// IsOwnDirectory reports whether the cluster has taken the directory as this node's. From then on
-	// the node saves its identity: see SavedIdentity. nil: it never does.
+	// IsOwnDirectory reports whether the directory is formatted, or known to the cluster. Only then
+	// does the node save its identity: see SavedIdentity. nil: it never does.
 	IsOwnDirectory func() bool
 	// CheckRecord returns an error for a record that no metadata log has. nil accepts all.
 	CheckRecord func(record.Record) error

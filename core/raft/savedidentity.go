@@ -12,10 +12,12 @@ import (
 // The third line of committedFile repeats the ids in meta.properties, so that the node can write
 // that file again. Older releases neither read nor overwrite the line.
 
-// identityLine is empty while the directory may stand in for a volume that is not mounted.
+// identityLine is empty while the directory may stand in for a volume that is not mounted, and
+// until a leader has reported a committed record: the cluster id may be wrong before that.
 func (c *committedMark) identityLine() []byte {
 	cfg := &c.n.cfg
-	if c.identity == nil && cfg.IsOwnDirectory != nil && cfg.IsOwnDirectory() {
+	if c.identity == nil && c.known.EndOffset > 0 && cfg.IsOwnDirectory != nil &&
+		cfg.IsOwnDirectory() {
 		c.identity = marshalIdentity(cfg.DirectoryID, cfg.NodeID, cfg.ClusterID)
 	}
 	return c.identity

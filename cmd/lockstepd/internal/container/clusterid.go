@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/raft"
 	"github.com/lockstep/lockstep/core/storage"
 )
 
@@ -23,8 +24,10 @@ func (l *loader) clusterID(cfg *config.Config) string {
 	// A directory that is new or unreadable has no id. The node reports the latter when it starts.
 	file := filepath.Join(cfg.LogDir, storage.MetaPropertiesFile)
 	meta, _ := storage.ParseMetaProperties(os.ReadFile(file))
+	committed, _ := os.ReadFile(filepath.Join(cfg.LogDir, raft.CommittedFile))
+	saved, _ := raft.SavedIdentity(committed, cfg.NodeID)
 	given := storable(l.Variables["CLUSTER_ID"])
-	return cmp.Or(given, meta.ClusterID, storable(bitnamis), defaultClusterID)
+	return cmp.Or(given, meta.ClusterID, saved.ClusterID, storable(bitnamis), defaultClusterID)
 }
 
 // storable removes the characters that would not be read back from meta.properties.
