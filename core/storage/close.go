@@ -33,7 +33,7 @@ func (l *Log) Close(done func(error)) {
 	l.pipeline.queueAlone("close", func(next func(error)) {
 		end := func(err error) { l.closeFiles(); next(err) }
 		l.active.seal()
-		steps(end,
+		steps(func(err error) { l.relinker.beforeClose(err, end) },
 			l.rewriter.stop,
 			l.retention.freeing.await,
 			func(next func(error)) { l.active.file.Sync(next) },

@@ -368,7 +368,9 @@ func (m *Manager) Shutdown(done func(error)) {
 	var all []*Log
 	m.eachOfAll(func(l *Log) { all = append(all, l) })
 	steps(done,
-		func(next func(error)) { closeAll(all, next) },
+		func(next func(error)) {
+			closeAll(all, func(err error) { m.awaitRescues(func() { next(err) }) })
+		},
 		m.closeJournals,
 		m.Checkpoint,
 		func(next func(error)) {

@@ -75,7 +75,7 @@ func (w *manifestWriter) current() manifest {
 				d.sums.firstBatch = g.sums.firstBatch
 			}
 		}
-		isListed := g.named && !g.isReplaced
+		isListed := g.named && (!g.isReplaced || g.staysListed)
 		if isListed {
 			m.segments = append(m.segments, d)
 		}

@@ -275,6 +275,10 @@ func (r *logReader) addSegment(g *segment, f disk.File, size int64) {
 	g.file, g.size, g.named = f, size, true // the opener's settle sees to the name
 	l.segments.tree.ReplaceOrInsert(g)
 	d := l.manifest.stored.find(g.base)
+	if d != nil && d.size == unsettled && isMissing && g != r.all[len(r.all)-1] {
+		// A roll has closed it. As an empty segment it would pass for a gap of compaction.
+		d = &description{g.base, record.HeaderSize, d.sums, g.createdMs, g.base}
+	}
 	if d != nil {
 		g.sums, g.isDescribed = d.sums, d.size != unsettled
 		hasOtherSize := g.isDescribed && d.size != size

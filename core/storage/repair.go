@@ -76,6 +76,7 @@ func newRepair(l *Log, g *segment, source RepairSource) *repair {
 	r := &repair{source: source, seg: g, ranges: slices.Clone(g.corrupt)}
 	r.replacement = newReplacement(beginRewrite(l), []*segment{g})
 	r.onAdopted, r.saveOld = r.onRepaired, r.keepCorrupt
+	r.isOldLost = len(r.ranges) == 0 || g.repairsWhole || g.certain() == 0
 	return r
 }
 

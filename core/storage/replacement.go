@@ -21,6 +21,10 @@ type replacement struct {
 	upTo int64 // where the old segments end
 	made *segment
 
+	// isOldLost says that only the manifest shows what the old file lacks. So it describes that file
+	// until the swap is certain; a crash would otherwise leave a hole that passes for a gap.
+	isOldLost bool
+
 	onAdopted func()                 // runs when made has become a segment of the log
 	saveOld   func(done func(error)) // runs before the old files are removed; may be nil
 }
@@ -115,7 +119,7 @@ func (r *replacement) runSwap(done func(error)) {
 	l := r.log
 	setReplaced := func(is bool) {
 		for _, g := range r.old {
-			g.isReplaced = is
+			g.isReplaced, g.staysListed = is, is && r.isOldLost
 		}
 	}
 	setReplaced(true)
@@ -173,6 +177,13 @@ func (r *replacement) finishSwap(done func(error)) {
 		return slices.ContainsFunc(r.old[1:], func(g *segment) bool { return g.base == offset })
 	}
 	steps(done,
+		func(next func(error)) {
+			if !r.isOldLost {
+				next(nil)
+				return
+			}
+			l.manifest.save(next)
+		},
 		func(next func(error)) {
 			if r.saveOld == nil {
 				next(nil)

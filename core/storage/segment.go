@@ -42,6 +42,7 @@ type segment struct {
 	sums        segmentSums
 	isDescribed bool // the manifest had its size and its timestamp when the log was opened
 	isReplaced  bool // a swap is about to remove its files
+	staysListed bool // in the manifest all the same; see replacement.isOldLost
 	isForeign   bool // see foreignsegment.go
 
 	repairsWhole bool // see recovery.Kept

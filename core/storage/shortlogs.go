@@ -9,7 +9,7 @@ func (m *Manager) distrustCleanShutdown(d *LogDir) {
 		if m.strays.all.Has(&stray{home: d, name: p.Topic}) {
 			continue
 		}
-		if l := m.Get(p); l == nil || l.written < synced || l.shortened {
+		if l := m.Get(p); l == nil || l.written < max(synced, d.highWatermarks[p]) || l.shortened {
 			d.cleanEpoch = -1
 		}
 	}

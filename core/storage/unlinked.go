@@ -3,10 +3,10 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -74,9 +74,12 @@ func (r *relinker) restore() {
 		switch {
 		case !isQuiet() || l.isFull():
 		case hasNoDir && l.home != nil: // the metadata log's directory had the node's votes too
-			r.restoreDir()
+			r.restoreDir(l.dir)
 		case hasNoDir:
 			l.fail("restore", err)
+		case at >= 0 && err == nil && len(l.manifest.stored.segments) > 0 &&
+			!fileNames(names).has(ManifestFile):
+			r.restoreDir(l.path(ManifestFile))
 		case err == nil && at >= 0:
 			l.reportFile(l.pathOf(named[at].base, logSuffix), errMissing)
 			newRepair(l, named[at], nil).run(r.proceed)
@@ -90,18 +93,16 @@ func (r *relinker) proceed(err error) {
 	}
 }
 
-// restoreDir makes the log's directory again, with the files that no repair of a segment writes.
-func (r *relinker) restoreDir() {
-	l, d := r.log, r.log.env.Disk
-	l.reportFile(l.dir, errMissing)
+// restoreDir writes the files that no repair of a segment does. No roll begins meanwhile: after a
+// crash the log would seem to start with the new segment.
+func (r *relinker) restoreDir(missing string) {
+	l := r.log
+	l.reportFile(missing, errMissing)
 	w := beginRewrite(l)
-	writeID := func(next func(error)) {
-		WriteFileAtomic(d, l.path(partitionMetadataFile), marshalPartitionMetadata(l.topicID), next)
-	}
-	steps(func(err error) { w.end("restore", err); r.proceed(err) },
-		func(next func(error)) { d.Mkdir(l.dir, next) },
-		writeID,
-		func(next func(error)) { l.checkpoint.queue(); d.SyncDir(path.Dir(l.dir), next) })
+	l.pipeline.queueAlone("restore", r.writeDir, func(err error) {
+		w.end("restore", err)
+		r.proceed(err)
+	})
 }
 
 // isRemoval reports whether an error means that another process has removed a file of a log, or
@@ -126,7 +127,8 @@ func (m *Manager) OnGivenUp(f func(*Log)) {
 	}
 }
 
-// giveUp forgets a log that has stopped. The next start recovers it from its checkpoints.
+// giveUp forgets a log that has stopped, and rescues its segments. The next start recovers it from
+// its checkpoints.
 func (m *Manager) giveUp(l *Log) {
 	l.reportFile(l.dir, fmt.Errorf("the replica is offline until the next start: %w", l.failure))
 	m.keepInCheckpoints(l.home, l.partition, l.saved())
@@ -134,4 +136,23 @@ func (m *Manager) giveUp(l *Log) {
 	l.home.unclosed++
 	l.home.givenUp = append(l.home.givenUp, l.partition)
 	l.recent.releaseAll()
+	x := deletion{l.partition, nil}
+	m.deleting[x] = nil
+	l.relinker.rescue(func(err error) {
+		if err != nil {
+			l.reportFile(l.dir, fmt.Errorf("some of its records are not restored: %w", err))
+		}
+		m.endDelete(x, func() {})
+	})
+}
+
+// awaitRescues calls done when no log that was given up is being rescued.
+func (m *Manager) awaitRescues(done func()) {
+	var all []event.Partition
+	for _, d := range m.dirs {
+		all = append(all, d.givenUp...)
+	}
+	sequence(len(all), func(i int, next func(error)) {
+		m.afterDelete(deletion{all[i], nil}, func() { next(nil) })
+	}, func(error) { done() })
 }
