@@ -49,6 +49,8 @@ type following struct {
 	wantsProducers             bool
 	restartsAfter              int64 // a restored log must not end below it; see takeRemovable
 
+	isEndChecked bool // see checkEnd
+
 	copy     tailCopy
 	restores int // counts the calls of restore
 }

@@ -1,6 +1,14 @@
 package replica
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/core/wire"
+)
 
 // A follower mends here what a log cannot tell from its own files. It does so only outside of the
 // ISR, where a replica is after each restart unless it has the last copy.
@@ -19,7 +27,11 @@ func (p *Partition) isOutOfSync() bool {
 // joins the ISR and leads. Its followers take its log start, and delete the last copies.
 func (f *following) checkStart() {
 	p := f.p
-	if !p.log.IsStartInDoubt() || f.fetcher == nil {
+	if f.fetcher == nil {
+		return
+	}
+	if !p.log.IsStartInDoubt() {
+		f.checkEnd()
 		return
 	}
 	f.state = resetting
@@ -38,6 +50,56 @@ func (f *following) checkStart() {
 		p.log.AcceptStart()
 		f.resume()
 	})
+}
+
+// checkEnd precedes the first fetch of a log with a batch that recovery could not confirm. The
+// follower truncates before that batch if the leader has another one there. It does not truncate
+// unasked: the batch is nearly always right, and this may be its last copy.
+//
+// Counter-example without it: a flipped bit raises B's last batch from offset 8 to 12 in a compacted
+// log. B fetches from 13 on, and joins the ISR without the records 9 to 12.
+func (f *following) checkEnd() {
+	p, fetcher, epoch, own := f.p, f.fetcher, f.p.leaderEpoch, f.p.log.Unconfirmed()
+	if own == nil || f.isEndChecked || !p.isOutOfSync() {
+		return
+	}
+	f.state = resetting
+	req := p.repairFetch(own.From, false)
+	part := &req.Topics[0].Partitions[0]
+	part.CurrentLeaderEpoch, part.PartitionMaxBytes = epoch, 1
+	lane := p.m.peers.Lane("list-offsets")
+	lane.Send(fetcher.addr, req, p.m.cfg.FetchTimeout, func(r *wire.Response, err error) {
+		isAnswered, differs := err == nil && !hasOtherEpoch(r), false
+		if isAnswered { // without a batch, the next fetch finds out where the logs diverge
+			b, _, bad := record.Parse(fetchedCopy(r).Batches)
+			differs = bad == nil && !own.Equals(b)
+		}
+		r.Release()
+		if f.fetcher != fetcher || f.state != resetting || p.leaderEpoch != epoch || !p.isOnline() {
+			return
+		}
+		from := max(own.From, p.log.LogStartOffset())
+		differs = differs && p.log.Unconfirmed() == own && p.isOutOfSync()
+		if !isAnswered || differs && !f.mayDrop(from) {
+			f.delay(p.m.cfg.FetchBackoff)
+			return
+		}
+		if f.isEndChecked = true; differs {
+			f.truncateTo(from)
+		}
+		f.resume()
+	})
+}
+
+// hasOtherEpoch reports whether the sender of a fetch response does not lead in the request's epoch.
+func hasOtherEpoch(r *wire.Response) bool {
+	topics := r.Body.(*kmsg.FetchResponse).Topics
+	if len(topics) != 1 || len(topics[0].Partitions) != 1 {
+		return false
+	}
+	code := topics[0].Partitions[0].ErrorCode
+	return code == kerr.UnknownLeaderEpoch.Code || code == kerr.FencedLeaderEpoch.Code ||
+		code == kerr.NotLeaderForPartition.Code
 }
 
 // dropLastEpoch truncates a last epoch that recovery could not check, and reports whether it

@@ -36,12 +36,12 @@
 //
 // The CRC covers neither offsets nor leader epochs, and SegmentCheck cannot always make up for it:
 //
-//   - Recovery misses a wrong epoch in the last batch, an epoch that equals a neighbour's, and a
-//     wrong offset in a last batch of version 0 or 1. A raised epoch stays unnoticed only if a
-//     leader has used it, and either a later epoch has begun or the batch was not committed.
-//   - It misses a wrong offset in the last batch of a compacted log, if the broker crashed before
-//     it checkpointed that batch's high watermark. It may then also take a gap for a flipped bit,
-//     if the log has no manifest or a checkpoint shows the end that it would have without the gap.
+//   - After a crash, no file may confirm the offset or the epoch of a batch in the last segment. A
+//     follower outside the ISR compares that batch with its leader's (unconfirmed.go). A replica that
+//     leads, or restarts again before that, keeps it. So does one whose last batch has got its
+//     predecessor's epoch before the checkpoint had the right one.
+//   - Recovery may take a gap before the last batch for a flipped bit, and cut it, if the log has no
+//     manifest or a checkpoint shows the end that it would have without the gap.
 //   - Recovery and verified reads can miss wrong offsets in two batches in a row.
 //   - In a compacted topic, and in a compressed batch of version 0 or 1, a wrong offset next to a
 //     corrupt batch counts as a gap until the repair compares it with the other replicas. The
@@ -57,6 +57,7 @@
 //   - A new epoch reaches leader-epoch-checkpoint seconds after its first batch. After a crash in
 //     that time, recovery cuts the log at a corrupt range next to that batch.
 //   - lockstepd verify finds a raised epoch in a log's last batch only after a clean shutdown.
+//     Otherwise the batch may be the first of a new epoch, and only another replica can tell.
 //   - A stale closed segment with the same size and the same CRC of its first batch goes unnoticed.
 //   - A follower accepts a wrong offset in a response's only batch, so leaders validate what they
 //     read from disk for it. Apache Kafka's leaders and older releases do not.

@@ -53,11 +53,12 @@ type Log struct {
 
 	cases recovery.Cases // of its recovery
 
-	setAside    int64 // records that its recovery took out
-	openedEnd   int64 // its end then
-	shortened   bool  // it was opened without the end that it was closed with
-	cleaned     int64 // what lies below was compacted
-	onceCleaned int64 // the same, before a repair lowered it
+	setAside    int64             // records that its recovery took out
+	openedEnd   int64             // its end then
+	unconfirmed *UnconfirmedBatch // may be nil
+	shortened   bool              // it was opened without the end that it was closed with
+	cleaned     int64             // what lies below was compacted
+	onceCleaned int64             // the same, before a repair lowered it
 	removals    removals
 	rewriter    rewriter
 	indexBuilds int      // of all segments, under way

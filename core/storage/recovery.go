@@ -369,7 +369,7 @@ func (p *opener) finish(next func(error)) {
 	if l.checkpoint.covered(l.next) < l.next {
 		l.checkpoint.writeSoon()
 	}
-	l.setAside, l.shortened = p.aside.records, plan.IsShortened
+	l.setAside, l.shortened, l.unconfirmed = p.aside.records, plan.IsShortened, p.unconfirmed()
 	p.tellAside()
 	l.suspectGuessedTimes()
 	l.beginCounting()

@@ -173,6 +173,7 @@ func (r *logReader) readManifest(next func(error)) {
 		}
 		w.stored, w.isLost, w.hasGap, l.removals.offset = m, false, m.hasGap, m.removable
 		r.found.Listing, r.found.WasMixed = m.listing(), m.flags&isMixed != 0
+		r.found.HasGap = m.hasGap
 		if n := len(m.segments); n > 0 {
 			r.found.Manifest = epochsToPlan(m.epochs)
 			r.found.ManifestEnd = recovery.Offset(m.segments[n-1].base)

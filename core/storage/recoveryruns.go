@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/lockstep/lockstep/core/internal/recovery"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -28,7 +29,7 @@ func (r *logReader) readTail(next func(error)) {
 			tail.IsValid = false
 			return false
 		}
-		tail.FollowsGap = recovery.Offset(s.From) > tail.End && !s.Header.IsLegacy()
+		tail.FollowsGap = recovery.Offset(s.From) > tail.End
 		tail.End = recovery.Offset(s.To)
 		l.recent.pushRecovered(s, g)
 		g.addSpan(s, l.config.IndexIntervalBytes)
@@ -93,6 +94,7 @@ func (r *logReader) walkOptions(g *segment, size int64) WalkOptions {
 type walkedSegment struct {
 	whole   prefix
 	invalid map[int]*invalidRun // by the index of the run
+	edges   []record.Header     // see noteEdge
 }
 
 type invalidRun struct {
@@ -142,7 +144,10 @@ func (r *logReader) walkSegment(i int, done func(error)) {
 			w.whole.recent = recent{all: l.recent.all} // it must be dense
 		}
 		w.whole.seg.addSpan(s, l.config.IndexIntervalBytes)
-		found.Runs = addRun(found.Runs, s)
+		runs := len(found.Runs)
+		if found.Runs = addRun(found.Runs, s); s.Kind == SpanValid {
+			w.noteEdge(&s.Header, len(found.Runs) > runs)
+		}
 		return true
 	}, func(err error) {
 		if err == nil {
@@ -171,6 +176,7 @@ func addRun(all []recovery.Run, s *Span) []recovery.Run {
 		})
 	}
 	run := &all[len(all)-1]
+	run.LastBase, run.BeforeLast, run.EndsLegacy = recovery.Offset(s.From), run.To, h.IsLegacy()
 	run.End, run.To = recovery.Position(s.End), recovery.Offset(s.To)
 	if s.Kind == SpanValid && h.IsLegacy() { // a compressed message set does not state its count
 		run.Records += int64(run.To - before)

@@ -14,6 +14,7 @@ const (
 	keepWhatIsLeft                 // once, when the end of the batches is known
 	whatToRepair                   // for each segment that stays
 	trustLog                       // once, at the end
+	trustEnd                       // once, for the last segment that stays
 	reportSnapshot                 // for each producer snapshot that the replay cannot parse
 )
 
@@ -36,6 +37,7 @@ const (
 	setAside    // the segments are no part of the log
 	repairWhole // the repair also replaces the segment's valid batches, if it can
 	fetchAgain  // see Plan.IsMixed
+	askLeader   // see Plan.Unconfirmed
 
 	removeQuietly // the log has all that the file was made from
 )
@@ -109,6 +111,9 @@ type facts struct {
 	hasChanged    bool // a segment that it has is missing, or another file
 	grewAfterStop bool // a segment follows the last one that a clean shutdown has listed
 	hasMisfit     bool // see decision.isMisfit
+
+	// trustEnd
+	hasUnconfirmed bool // see decision.findUnconfirmed
 
 	// reportSnapshot
 	hasChecksum bool // in the manifest, or from a clean shutdown
@@ -185,6 +190,8 @@ var table = [...]row{
 		func(f *facts) bool { return f.hasUnlisted && f.hasChanged }},
 	{"mixed-shutdown", trustLog, fetchAgain, "", func(f *facts) bool { return f.grewAfterStop }},
 	{"mixed-batches", trustLog, fetchAgain, "", func(f *facts) bool { return f.hasMisfit }},
+
+	{"unconfirmed-batch", trustEnd, askLeader, "", func(f *facts) bool { return f.hasUnconfirmed }},
 
 	// A log writes a new snapshot in place, and records its checksum only after the fsync.
 	{"torn-snapshot", reportSnapshot, removeQuietly, "",

@@ -28,6 +28,9 @@ type Plan struct {
 	// IsMixed says that the log's files are from different moments, as in a copy of a running
 	// broker. The plan drops nothing for that reason, but a follower fetches the whole log again.
 	IsMixed bool
+	// Unconfirmed is the offset before a batch whose own offset or leader epoch may be wrong, or
+	// Never. The plan keeps that batch, and a follower compares it with its leader's.
+	Unconfirmed Offset
 	// WithdrawsManifest says that the plan changes a segment which the manifest may describe.
 	WithdrawsManifest bool
 	// ReindexFrom is the base from which the transaction indexes are made again, or Never.
@@ -103,6 +106,7 @@ func Decide(f *Findings) Plan {
 	d.compareWithLogStart()
 	d.account()
 	d.compareWithManifest()
+	d.findUnconfirmed()
 	return d.Plan
 }
 

@@ -187,6 +187,17 @@ var examples = []struct {
 		f.Listing, f.Checkpoint = Lost, f.Checkpoint[:1]
 	}, outcome{end: End{20, ByBatches}}},
 
+	{"crash, unconfirmed-batch", func(f *Findings) { f.Segments[1].Runs[1].Epoch = 2 },
+		outcome{end: End{20, ByBatches}, reindex: 10}},
+	{"crash", func(f *Findings) { // its successor confirms the new epoch's first batch
+		r := &f.Segments[1].Runs[1]
+		r.Epoch, r.BeforeLast = 2, 17
+	}, outcome{end: End{20, ByBatches}, reindex: 10}},
+	{"crash, unconfirmed-batch", func(f *Findings) { f.Segments[1].Runs[1].LastBase = 16 },
+		outcome{end: End{20, ByBatches}, reindex: 10}},
+	{"crash", func(f *Findings) { f.Segments[1].Runs[1].LastBase, f.Marks.HighWatermark = 16, 20 },
+		outcome{end: End{20, ByBatches}, reindex: 10}},
+
 	{"clean-shutdown, wrong-log-start", func(f *Findings) { shutDown(f); f.Marks.LogStart = 30 },
 		outcome{end: End{30, ByCheckpoint}, reindex: Never, lost: 400, copies: true}},
 	{"crash, ends-before-log-start", func(f *Findings) { f.Marks.LogStart = 30 },

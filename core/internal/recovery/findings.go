@@ -32,6 +32,7 @@ type Findings struct {
 
 	Listing  Listing
 	WasMixed bool // the manifest says that an earlier start had Plan.IsMixed
+	HasGap   bool // it says that the log has copied a gap of one bit
 	// HasReturned says that Segments lacks those which Returned has named.
 	HasReturned bool
 
@@ -113,6 +114,9 @@ type Run struct {
 	Pos, End Position
 	From, To Offset // of an invalid run: all offsets between the valid batches around it
 	Records  int64  // in its valid batches
+	// Of a valid run's last batch: its base offset, and the end of its predecessor in the run or 0.
+	LastBase, BeforeLast Offset
+	EndsLegacy           bool // that batch has the message format 0 or 1
 	// IsForeign says that the run is a whole file, and another one than the manifest has.
 	IsForeign bool
 	// Overlaps says that the run begins with a batch whose only flaw is that it passes the base of
