@@ -26,11 +26,12 @@ type corruptRange struct {
 	pos, end int64 // its bytes
 	why      error
 
-	neighbours []neighbour
+	neighbours  []neighbour
+	followsLone bool // see Span
 }
 
 func rangeOf(s *Span) corruptRange {
-	return corruptRange{s.From, s.To, s.Pos, s.End, s.Problem, s.neighbours}
+	return corruptRange{s.From, s.To, s.Pos, s.End, s.Problem, s.neighbours, s.followsLone}
 }
 
 // OffsetRange is the offsets from From to just before To.

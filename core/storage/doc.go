@@ -47,11 +47,13 @@
 //     corrupt batch counts as a gap until the repair compares it with the other replicas. The
 //     repair omits the records of that gap if no replica serves any during the comparison, or if
 //     a replica has an equal batch at the wrong offset. If the only replica that answers has such
-//     a batch at a wrong offset within a gap, the repair adopts that offset.
+//     a batch at a wrong offset within a gap, the repair adopts that offset. To fetch the whole
+//     segment instead would be worse: a replica that is compacted differently can bring back a
+//     deleted key, or lack a tombstone that this log still needs.
 //   - If a replica has records in such a gap and none confirms the batch's offset, the batch joins
 //     the corrupt range although it may be valid. Two replicas then block each other's repair if
 //     the other one needs that range. Serving the batch instead could spread a wrong offset.
-//   - A repair can miss a wrong offset in a batch that lies between two corrupt batches.
+//   - A repair keeps a batch between two corrupt ones unconfirmed if no other replica has it.
 //   - In a topic that is no longer compacted, a gap can add up to three valid batches to a corrupt
 //     range.
 //   - A new epoch reaches leader-epoch-checkpoint seconds after its first batch. After a crash in

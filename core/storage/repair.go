@@ -46,7 +46,7 @@ func (l *Log) Repair(source RepairSource, done func(repaired int, err error)) {
 	var failed error
 	repaired := 0
 	sequence(len(all), func(i int, next func(error)) {
-		startRepair(l, all[i], source, func(err error) {
+		startRepair(l, all[i], source, true, func(err error) {
 			if failed = cmp.Or(failed, err); err == nil {
 				repaired += len(all[i].corrupt)
 			}
@@ -55,20 +55,42 @@ func (l *Log) Repair(source RepairSource, done func(repaired int, err error)) {
 	}, func(error) { done(repaired, failed) })
 }
 
-func startRepair(l *Log, g *segment, source RepairSource, done func(error)) {
+func startRepair(l *Log, g *segment, source RepairSource, mayJoin bool, done func(error)) {
 	if g.removed || len(g.corrupt) == 0 || !l.isSteady() || l.isFull() || l.IsRewriting() {
 		done(errAbandoned)
 		return
 	}
 	r := newRepair(l, g, source)
+	isJoined := mayJoin && r.joinRanges()
 	r.run(func(err error) {
-		if r.isWidened && errors.Is(err, ErrNoGoodCopy) {
-			g.postponements++
-			startRepair(l, g, source, done)
+		if !errors.Is(err, ErrNoGoodCopy) || !r.isWidened && !isJoined {
+			done(err)
 			return
 		}
-		done(err)
+		if r.isWidened {
+			g.postponements++
+		}
+		startRepair(l, g, source, r.isWidened && mayJoin, done)
 	})
+}
+
+// joinRanges makes one range of two that have a single batch between them, because no neighbour
+// confirms that batch's offset. It reports whether there were any. If no replica has the batch, the
+// next attempt keeps it: they may need it for their own repair.
+func (r *repair) joinRanges() bool {
+	var joined []corruptRange
+	for _, bad := range r.ranges {
+		if n := len(joined); n > 0 && bad.followsLone {
+			last := &joined[n-1]
+			last.to, last.end = bad.to, bad.end
+			last.neighbours = slices.Concat(last.neighbours, bad.neighbours)
+		} else {
+			joined = append(joined, bad)
+		}
+	}
+	isJoined := len(joined) < len(r.ranges)
+	r.ranges = joined
+	return isJoined
 }
 
 // newRepair begins a rewrite. A segment without corrupt ranges needs no source.

@@ -139,3 +139,32 @@ func TestARepairEndsIfNoReplicaServesAnEqualNeighbour(t *testing.T) {
 	r.flip(3, recordByte, 1)
 	r.expectRepairFrom(r.source(r.good[:4]))
 }
+
+func TestAFlippedOffsetBetweenTwoCorruptBatchesIsRepaired(t *testing.T) {
+	for i := range 2 * 11 * 4 {
+		isCompacted, middle, bit := i%2 == 1, 1+i/8, uint(i/2%4)
+		t.Run(fmt.Sprint(isCompacted, middle, bit), func(t *testing.T) {
+			r := newRotting(t, 1, 0)
+			config := smallConfig()
+			config.SegmentBytes, config.Compact = 1<<20, isCompacted
+			r.l.SetConfig(config)
+			for i := range int64(16) {
+				r.append(r.l, batch(0, 0, 1+int(i%3), 30, 1000+i), 0)
+			}
+			r.settle(r.l)
+			r.good = r.content(r.l)
+			r.l.active.sums = segmentSums{} // as after a restart
+			r.flip(middle-1, recordByte, 1)
+			r.flip(middle, offsetByte, bit)
+			r.flip(middle+1, recordByte, 1)
+			r.expectRepairFrom(r.source(r.good))
+		})
+	}
+}
+
+func TestABatchBetweenTwoCorruptOnesStaysIfNoReplicaHasIt(t *testing.T) {
+	r := followerCopy(t, 1, singleRecord)
+	r.flip(2, recordByte, 1)
+	r.flip(4, recordByte, 1)
+	r.expectRepairFrom(r.sourceExcept(r.good, OffsetRange{3, 4}))
+}

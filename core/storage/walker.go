@@ -36,8 +36,9 @@ type Span struct {
 	// Header is that of the batch at Pos. In an invalid span it may be wrong, or zero.
 	Header record.Header
 
-	isCut      bool // the file ends within its first batch
-	neighbours []neighbour
+	isCut       bool // the file ends within its first batch
+	neighbours  []neighbour
+	followsLone bool // at most one valid batch lies between it and the invalid span before
 }
 
 // WalkOptions describes a segment file to a Walker.
@@ -88,6 +89,7 @@ type Walker struct {
 	search batchSearch
 
 	spans      []Span // that Feed returns next
+	loneAt     int64  // the position of an invalid span that would have followsLone; 0: none
 	hasInvalid bool   // a range has begun, whether or not Feed has returned it
 	isDone     bool
 }

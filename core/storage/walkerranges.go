@@ -161,13 +161,16 @@ func (w *Walker) closeRange(endsFile bool) {
 		}
 		w.endRange(first.Pos, first.From)
 	}
+	if w.loneAt = first.End; len(w.run) > 0 {
+		w.loneAt = w.run[0].End
+	}
 	w.confirm(min(len(w.run), 1)) // so two ranges never touch
 }
 
 // endRange returns the open range, which ends at a position and an offset.
 func (w *Walker) endRange(end, to int64) {
 	bad := w.open
-	bad.End, bad.To = end, to
+	bad.End, bad.To, bad.followsLone = end, to, w.loneAt > 0 && w.loneAt == bad.Pos
 	bad.Problem = cmp.Or(w.window.errorIn(bad.Pos, end), bad.Problem)
 	w.spans, w.open = append(w.spans, *bad), nil
 }
