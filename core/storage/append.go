@@ -186,12 +186,12 @@ func (l *Log) add(b record.Batch, frame *network.Frame) {
 		l.checkpoint.beforeBatch()
 	}
 	l.updateProducers(b)
-	seg, maxTimestamp := l.active, b.MaxTimestamp()
+	seg := l.active
 	l.recent.push(b, seg, int32(seg.size), frame)
 	if seg.size == 0 {
 		l.manifest.saveSoon()
 	}
-	seg.add(next-1, maxTimestamp, int64(len(b)), b.CRC(), l.indexInterval())
+	seg.add(b, l.indexInterval())
 	if seg.since == int64(len(b)) { // the batch has an index entry
 		l.countIndex(seg)
 	}

@@ -265,7 +265,7 @@ func (w *groupWriter) write(next func(error)) {
 	}
 	for rest := out; len(rest) > 0; {
 		b, after, _ := record.Parse(rest)
-		w.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), b.CRC(), w.log.config.IndexIntervalBytes)
+		w.made.add(b, w.log.config.IndexIntervalBytes)
 		w.log.emitBatch(event.BatchRetained, b.LeaderEpoch(), b.BaseOffset(), b.NextOffset()-b.BaseOffset(), b)
 		rest = after
 	}

@@ -42,7 +42,10 @@
 //     predecessor's epoch before the checkpoint had the right one.
 //   - Recovery may take a gap before the last batch for a flipped bit, and cut it, if the log has no
 //     manifest or a checkpoint shows the end that it would have without the gap.
-//   - Recovery and verified reads can miss wrong offsets in two batches in a row.
+//   - Only the scrubber finds wrong offsets in two batches in a row, an offset that stays within a
+//     gap, or a stale closed segment with the same size and first batch (batchsum.go). It takes a
+//     batch as it first finds it if Apache Kafka or an older release wrote it, or if a restart or a
+//     truncation followed while its segment was active.
 //   - In a compacted topic, and in a compressed batch of version 0 or 1, a wrong offset next to a
 //     corrupt batch counts as a gap until the repair compares it with the other replicas. The
 //     repair omits the records of that gap if no replica serves any during the comparison, or if
@@ -60,7 +63,6 @@
 //     that time, recovery cuts the log at a corrupt range next to that batch.
 //   - lockstepd verify finds a raised epoch in a log's last batch only after a clean shutdown.
 //     Otherwise the batch may be the first of a new epoch, and only another replica can tell.
-//   - A stale closed segment with the same size and the same CRC of its first batch goes unnoticed.
 //   - A follower accepts a wrong offset in a response's only batch, so leaders validate what they
 //     read from disk for it. Apache Kafka's leaders and older releases do not.
 //

@@ -100,7 +100,7 @@ func (x *export) scan(done func(error)) {
 			x.epochs.assign(epoch, next)
 		}
 		next = b.NextOffset()
-		x.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), b.CRC(), l.config.IndexIntervalBytes)
+		x.made.add(b, l.config.IndexIntervalBytes)
 		return true
 	}
 	s.done = func(pos int64, err error) {

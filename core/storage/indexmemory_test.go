@@ -14,7 +14,7 @@ func TestThinIndexKeepsTheLargestTimestampUpToEachEntry(t *testing.T) {
 		timestamps := rapid.SliceOfN(rapid.Int64Range(0, 30), 1, 40).Draw(t, "timestamps")
 		g := newSegment(0, 0)
 		for offset, timestamp := range timestamps {
-			g.add(int64(offset), timestamp, 100, 0, 0)
+			g.addParts(int64(offset), timestamp, 100, 0, 0, 0)
 		}
 		g.seal()
 		last, count := g.index.lastPosition(), len(g.index.entries)

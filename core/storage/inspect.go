@@ -66,6 +66,7 @@ type inspection struct {
 	isCompacted bool
 	size        int64 // of what was written when the inspection began
 
+	sum     sumCheck
 	found   []corruptRange
 	indexed int   // entries of the offset index that point at a batch
 	end     int64 // of the last span
@@ -85,18 +86,24 @@ func inspect(l *Log, g *segment, done func(isComplete bool)) {
 		job: newJob(l, g, stablePaths), isCompacted: l.config.Compact, size: l.writtenSize(g),
 	}
 	o := walkOptions(l, g, x.size, min(l.endOf(g), l.fetchable))
-	o.Epochs = l.Epochs()
+	o.Epochs, x.sum = l.Epochs(), newSumCheck(g, x.size)
 	steps(func(err error) {
 		x.fail("read", err)
 		done(x.check(err) == nil)
 	},
 		func(next func(error)) { l.withIndex(g, x.step(next)) },
 		func(next func(error)) { x.walk(g, o, x.visit, next) },
-		x.conclude)
+		func(next func(error)) {
+			if x.sum.differs() {
+				x.found = []corruptRange{{from: g.base, to: o.End, end: x.size, why: errOtherBatches}}
+			}
+			x.conclude(next)
+		})
 }
 
 func (x *inspection) visit(s *Span) bool {
 	entries := x.seg.index.entries
+	x.sum.addValid(*s)
 	switch {
 	case s.Kind != SpanValid:
 		x.found = append(x.found, rangeOf(s))

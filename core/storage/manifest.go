@@ -33,14 +33,16 @@ const manifestVersion = 0
 // removableEntry stands in the place of an epoch, before manifest.removable. An entry of 0 comes
 // first and stands for manifest.hasGap: release 1.5.0 writes none, and reads it without effect.
 // A negative entry has the negated flags, and manifest.removable follows it even if that is 0.
+// With hasBatchSums, an entry for each segment lies between the two.
 const removableEntry = -2
 
 // manifestFlags are the bits of such an entry.
 type manifestFlags int64
 
 const (
-	listsAll manifestFlags = 1 << iota // see recovery.Complete
-	isMixed                            // see Log.IsMixed
+	listsAll     manifestFlags = 1 << iota // see recovery.Complete
+	isMixed                                // see Log.IsMixed
+	hasBatchSums                           // only in the file
 )
 
 // manifest is the content of a ManifestFile.
@@ -71,6 +73,7 @@ type segmentSums struct {
 	firstBatch            uint32 // its CRC, which tells the segment from another log's
 	index, times, aborted uint32
 	snapshot              uint32 // of the producer snapshot at the segment's base
+	batches               batchSum
 }
 
 // checksum is not zero for an empty file, which also stands for a missing transaction index.
@@ -120,10 +123,17 @@ func (m *manifest) marshal(p event.Partition) []byte {
 	if m.hasGap {
 		put(removableEntry, 0)
 	}
-	if m.flags != 0 {
-		put(removableEntry, -int64(m.flags))
+	flags := m.flags
+	if slices.ContainsFunc(m.segments, func(d description) bool { return d.sums.batches.size > 0 }) {
+		flags |= hasBatchSums
 	}
-	if m.removable > 0 || m.flags != 0 {
+	if flags != 0 {
+		put(removableEntry, -int64(flags))
+	}
+	for i := 0; flags&hasBatchSums != 0 && i < len(m.segments); i++ {
+		put(removableEntry, m.segments[i].sums.batches.pack())
+	}
+	if m.removable > 0 || flags != 0 {
 		put(removableEntry, m.removable)
 	}
 	return binary.BigEndian.AppendUint32(b, manifestSum(p, b))
@@ -155,7 +165,7 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 	for n := next(); n > 0 && err == nil; n-- {
 		m.segments = append(m.segments, description{
 			base: next(), size: next(), maxTimestamp: next(), maxTimestampOffset: next(),
-			sums: segmentSums{sum(), sum(), sum(), sum(), sum()},
+			sums: segmentSums{sum(), sum(), sum(), sum(), sum(), batchSum{}},
 		})
 	}
 	for len(b) > 0 {
@@ -164,6 +174,10 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 			m.epochs = append(m.epochs, EpochEntry{int32(key), offset})
 		case offset < 0:
 			m.flags = manifestFlags(-offset)
+			for i := 0; m.flags&hasBatchSums != 0 && i < len(m.segments); i++ {
+				next() // removableEntry
+				m.segments[i].sums.batches = unpackBatchSum(next())
+			}
 		default:
 			m.removable, m.hasGap = offset, m.hasGap || offset == 0 && m.flags == 0
 		}
@@ -171,5 +185,6 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 	if err != nil {
 		return manifest{}, err
 	}
+	m.flags &^= hasBatchSums
 	return m, nil
 }

@@ -183,6 +183,9 @@ func (p *opener) adoptWalk(g *segment, w *walkedSegment, kept *recovery.Kept) {
 	invariant.Check(recovery.Size(made.size) == kept.Size, "%s: the plan keeps %d bytes of %d",
 		l.partition, kept.Size, made.size)
 	l.recent = part.recent
+	if !g.isDescribed || g.size != made.size || g.sums.batches.size == 0 {
+		g.sums.batches = made.sums.batches
+	}
 	g.index, g.times, g.indexed, g.since = made.index, made.times, true, made.since
 	g.size, g.isTimeGuessed = made.size, made.isTimeGuessed
 	g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset

@@ -39,7 +39,7 @@ func (r *logReader) readTail(next func(error)) {
 		func(next func(error)) { r.readLastIndexes(last, tail, next) },
 		func(next func(error)) { r.readTxnIndex(last, next) },
 		func(next func(error)) {
-			g.size, g.since = g.index.lastPosition(), 0
+			g.size, g.since, g.sums.batches = g.index.lastPosition(), 0, batchSum{}
 			o := r.walkOptions(g, size)
 			o.pos, o.CompactedBelow = g.size, math.MaxInt64
 			inline := l.env.Buggify.Threshold("storage/inline-tail-bytes", inlineTailBytes)

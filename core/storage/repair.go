@@ -36,6 +36,7 @@ type repair struct {
 
 	omitted []OffsetRange // the parts of the ranges that were below the log start
 	txns    writtenTxns
+	sum     sumCheck // of the new batches, with the old segment's
 }
 
 // Repair repairs each segment that has corrupt ranges, as far as it can. done gets the number of
@@ -104,8 +105,8 @@ func newRepair(l *Log, g *segment, source RepairSource) *repair {
 
 func (r *repair) run(done func(error)) {
 	steps(func(err error) { r.cleanUp(err, func(err error) { r.conclude(err); done(err) }) },
-		r.findCopies, r.closeSegment, r.widen, r.create, r.write, r.persist, r.saveLogStart,
-		r.swap)
+		r.findCopies, r.closeSegment, r.widen, r.create, r.write, r.compareSum, r.persist,
+		r.saveLogStart, r.swap)
 }
 
 func (r *repair) conclude(err error) {
@@ -177,6 +178,7 @@ func (r *repair) widen(done func(error)) {
 // write writes the valid batches of the segment and the copies of the others, in order.
 func (r *repair) write(done func(error)) {
 	pos, offset := int64(0), r.seg.base
+	r.sum = newSumCheck(r.seg, r.seg.size)
 	sequence(len(r.ranges), func(i int, next func(error)) {
 		bad := r.ranges[i]
 		steps(func(err error) { pos, offset = bad.end, bad.to; next(err) },
@@ -194,6 +196,17 @@ func (r *repair) write(done func(error)) {
 			done(err)
 		})
 	})
+}
+
+// compareSum has the next attempt replace all batches if those that seemed valid were not. The new
+// segment's sum would confirm them. A copy that is compacted differently has another size.
+func (r *repair) compareSum(done func(error)) {
+	if g := r.seg; r.sum.differs() && len(r.ranges) > 0 && !g.repairsWhole && g.certain() > 0 {
+		g.repairsWhole, g.postponements = true, 0
+		done(errAbandoned)
+		return
+	}
+	done(nil)
 }
 
 // omits reports whether the new segment lacks a transaction's marker because it was deleted.
@@ -268,7 +281,7 @@ func (r *repair) copyFetched(rest corruptRange, done func(error)) {
 // Counter-example without it: a flipped bit raises offset 16 to 17, so the range has both batches.
 // The only follower has 16, and cannot fetch 17 until the repair is over.
 func (r *repair) copyOwnRest(rest corruptRange, missing error, done func(error)) {
-	if r.seg.removed || r.seg.file == nil || rest.pos >= rest.end {
+	if r.seg.removed || r.seg.file == nil || rest.pos >= rest.end || rest.why == errOtherBatches {
 		done(missing)
 		return
 	}
@@ -324,7 +337,9 @@ func (r *repair) append(batches []byte, done func(error)) {
 	pos := r.made.size
 	for rest := batches; len(rest) > 0; {
 		b, after, _ := record.Parse(rest)
-		r.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), b.CRC(), r.log.config.IndexIntervalBytes)
+		r.made.add(b, r.log.config.IndexIntervalBytes)
+		h := b.Header()
+		r.sum.add(&h)
 		r.txns.add(b)
 		rest = after
 	}

@@ -20,6 +20,7 @@ const (
 type segmentScrub struct {
 	job
 	walker *Walker
+	sum    sumCheck
 	end    int64 // the offset at which the next segment begins, or the log ended
 	size   int64
 	chunk  int64
@@ -37,7 +38,7 @@ func newSegmentScrub(l *Log, g *segment, bytesPerSecond int64) *segmentScrub {
 		s.chunk = min(s.chunk, max(s.size/8, o.chunk))
 	}
 	o.chunk = s.chunk
-	s.walker = NewWalker(o)
+	s.walker, s.sum = NewWalker(o), newSumCheck(g, s.size)
 	return s
 }
 
@@ -54,9 +55,21 @@ func (s *segmentScrub) read(done func(bytes int64, result scrubResult)) {
 			done(size, s.result(false))
 			return
 		}
-		s.log.env.Loop.Offload(func() { s.walker.Feed(n, nil) },
-			func() { done(size, s.result(!s.walker.hasInvalid)) })
+		s.log.env.Loop.Offload(func() { s.sum.addValid(s.walker.Feed(n, nil)...) }, func() {
+			s.completeSum()
+			done(size, s.result(!s.walker.hasInvalid && !s.sum.differs()))
+		})
 	})
+}
+
+// completeSum has the sum of a closed segment cover all batches from its first scrub on.
+func (s *segmentScrub) completeSum() {
+	l, g, c := s.log, s.seg, &s.sum
+	if c.isComplete() && !c.differs() && c.want != c.whole &&
+		!s.isStale() && l.isSettled(g) && g.size == c.size {
+		g.sums.batches = c.whole
+		l.manifest.saveSoon()
+	}
 }
 
 // result looks at the log before it trusts a read: a truncation changes the file.

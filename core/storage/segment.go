@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/google/btree"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -81,7 +82,14 @@ func newSegment(base, nowMs int64) *segment {
 
 // add accounts for a batch that is put at the segment's end. Kafka's LogSegment.append: an index
 // entry is made for the first batch that begins more than interval bytes after the last one.
-func (s *segment) add(lastOffset, maxTimestamp, size int64, crc uint32, interval int32) {
+func (s *segment) add(b record.Batch, interval int32) {
+	s.addParts(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), b.LeaderEpoch(), b.CRC(), interval)
+}
+
+func (s *segment) addParts(
+	lastOffset, maxTimestamp, size int64, epoch int32, crc uint32, interval int32,
+) {
+	s.sums.batches.add(size, lastOffset, epoch, crc)
 	if s.size == 0 {
 		s.hasFirst, s.firstTimestamp, s.sums.firstBatch, s.isForeign = true, maxTimestamp, crc, false
 	}
@@ -103,9 +111,11 @@ func (s *segment) add(lastOffset, maxTimestamp, size int64, crc uint32, interval
 // entry in the offset index, and the time index gets no more entries until guessTime.
 func (s *segment) addSpan(span *Span, interval int32) {
 	if span.Kind == SpanValid {
-		s.add(span.To-1, span.Header.MaxTimestamp, span.End-span.Pos, span.Header.CRC, interval)
+		h := &span.Header
+		s.addParts(span.To-1, h.MaxTimestamp, span.End-span.Pos, h.LeaderEpoch, h.CRC, interval)
 		return
 	}
+	s.sums.batches = batchSum{}
 	s.size, s.since, s.isTimeGuessed = span.End, int64(interval)+1, true
 }
 
