@@ -89,13 +89,14 @@ func TestScrubberChangesItsPaceWhileItRuns(t *testing.T) {
 	}
 }
 
-func TestScrubberLeavesABusyActiveSegment(t *testing.T) {
+func TestScrubberWaitsForABusyActiveSegment(t *testing.T) {
 	n := newNode(t, 1)
 	m := n.openManager()
 	l := n.create(m, testPartition, 1)
 	l.config.SegmentBytes = 1 << 20
 	n.append(l, batch(0, 0, 100, 1000, 1000), 0)
 	l.SetHighWatermark(l.LogEndOffset())
+	n.disk.CorruptBit(l.pathOf(0, logSuffix), l.Size()-100, 1)
 	m.StartScrubbing(ScrubConfig{BytesPerSecond: minScrubChunk, Interval: time.Hour})
 	for range 60 {
 		n.append(l, batch(0, 0, 10, 1000, 1000), 0)
@@ -103,6 +104,9 @@ func TestScrubberLeavesABusyActiveSegment(t *testing.T) {
 	}
 	if got := m.dirs[0].ScrubMeter().Bytes; got != minScrubChunk {
 		t.Errorf("read %d bytes", got)
+	}
+	if n.sleep(3 * time.Minute); len(l.CorruptRanges()) != 1 {
+		t.Errorf("the pass has found %v: %+v", l.CorruptRanges(), m.dirs[0].ScrubMeter())
 	}
 }
 

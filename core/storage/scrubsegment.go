@@ -1,5 +1,7 @@
 package storage
 
+import "time"
+
 const (
 	// The scrubber reads a second's worth of bytes at a time, within these limits.
 	minScrubChunk = 4 << 10
@@ -11,7 +13,7 @@ type scrubResult int
 
 const (
 	scrubGoesOn  scrubResult = iota
-	scrubEnded               // the segment is valid, has left the log, or is too busy
+	scrubEnded               // the segment is valid, or has left the log
 	scrubCorrupt             // or unreadable
 	scrubAgain               // the log was truncated meanwhile
 )
@@ -19,12 +21,13 @@ const (
 // segmentScrub validates the batches that a segment had when the scrubber reached it.
 type segmentScrub struct {
 	job
-	walker *Walker
-	sum    sumCheck
-	end    int64 // the offset at which the next segment begins, or the log ended
-	size   int64
-	chunk  int64
-	pos    int64 // after the last read
+	walker    *Walker
+	sum       sumCheck
+	end       int64 // the offset at which the next segment begins, or the log ended
+	size      int64
+	chunk     int64
+	chunkTime time.Duration // at the configured rate
+	paced     int64         // the bytes whose time the reads and the waits have taken
 }
 
 func newSegmentScrub(l *Log, g *segment, bytesPerSecond int64) *segmentScrub {
@@ -37,7 +40,7 @@ func newSegmentScrub(l *Log, g *segment, bytesPerSecond int64) *segmentScrub {
 	if isTiny := o.chunk < scanChunk; isTiny {
 		s.chunk = min(s.chunk, max(s.size/8, o.chunk))
 	}
-	o.chunk = s.chunk
+	o.chunk, s.chunkTime = s.chunk, time.Duration(s.chunk*int64(time.Second)/bytesPerSecond)
 	s.walker, s.sum = NewWalker(o), newSumCheck(g, s.size)
 	return s
 }
@@ -48,10 +51,15 @@ func (s *segmentScrub) read(done func(bytes int64, result scrubResult)) {
 		done(0, result)
 		return
 	}
+	if s.isOutrun() {
+		s.paced += s.chunk
+		s.log.env.Loop.AfterFunc(s.chunkTime, func() { done(0, scrubGoesOn) })
+		return
+	}
 	r, _ := s.walker.Next()
 	size := int64(len(r.Buf))
 	uncachedFile{s.seg.file}.ReadAt(r.Buf, r.Pos, func(n int, err error) {
-		if s.pos = r.Pos + size; err != nil {
+		if s.paced += size; err != nil {
 			done(size, s.result(false))
 			return
 		}
@@ -81,15 +89,15 @@ func (s *segmentScrub) result(valid bool) scrubResult {
 		return scrubAgain
 	case !valid:
 		return scrubCorrupt
-	case s.walker.isDone || s.isOutrun():
+	case s.walker.isDone:
 		return scrubEnded
 	}
 	return scrubGoesOn
 }
 
 // isOutrun reports whether the active segment grows faster than the scrubber reads. A direct read
-// blocks the writes to its file, so the scrubber leaves such a segment to the next pass. It rolls
-// soon.
+// blocks the writes to its file, so the scrubber waits until the segment rolls or slows down. That
+// takes no longer than to read a full segment.
 func (s *segmentScrub) isOutrun() bool {
-	return s.seg == s.log.active && s.seg.size-s.size > max(s.pos, s.chunk)
+	return s.seg == s.log.active && s.seg.size-s.size > max(s.paced, s.chunk)
 }
