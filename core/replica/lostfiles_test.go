@@ -22,6 +22,7 @@ func TestFollowerFetchesAnUnconfirmedBatchAgainOnlyIfItDiffers(t *testing.T) {
 		"the successor's epoch":            {1, 4 ^ 5, 1},
 		"a later epoch in the last batch":  {2, 5 ^ 6, 1},
 		"a later epoch, and no checkpoint": {2, 5 ^ 6, 1},
+		"an unused epoch, and two starts":  {2, 5 ^ 13, 1}, // only the leader's error shows it
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, 3, nil)
@@ -45,7 +46,11 @@ func TestFollowerFetchesAnUnconfirmedBatchAgainOnlyIfItDiffers(t *testing.T) {
 			file[x.batch*len(file)/3+epochByte] ^= x.flip
 			n.disk.Overwrite(firstSegment, file)
 			c.mustProduce(elect(2, 1, 2), -1, "d")
-			n.start()
+			if n.start(); name == "an unused epoch, and two starts" {
+				c.run(10 * time.Second)
+				n.kill(false)
+				n.start()
+			}
 			c.publish(3)
 			c.until("the follower has caught up", func() bool {
 				return n.partition() != nil && n.partition().log != nil && n.leo() == 4

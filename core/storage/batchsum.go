@@ -9,7 +9,8 @@ import (
 
 // A batch's neighbours cannot show every wrong offset or leader epoch, nor a valid batch from before
 // a truncation. So a segment has a checksum of its batches' headers, which the manifest keeps. The
-// scrubber compares it. It does not show which batch differs, so all of them then count as corrupt.
+// scrubber compares it, and so does a start that reads the segment. It does not show which batch
+// differs, so all of them then count as corrupt.
 
 var errOtherBatches = fmt.Errorf("%w: its batches have other offsets, leader epochs or CRCs than "+
 	"the log has written", ErrCorrupt)

@@ -112,6 +112,24 @@ func TestScrubberCompletesTheSumOfASegment(t *testing.T) {
 	}
 }
 
+func TestAStartAdoptsNoEpochThatContradictsTheSum(t *testing.T) {
+	const epochByte = 15
+	r := &rotting{node: newNode(t, 1)}
+	r.l = r.smallLog(r.smallManager())
+	for i, epoch := range []int32{2, 2, 3} {
+		if i == 2 {
+			r.roll(r.l)
+		}
+		r.append(r.l, batch(0, epoch, 1, 30, 1000), epoch)
+	}
+	r.sleep(3 * lateWriteDelay)
+	r.good = r.content(r.l)
+	r.flip(1, epochByte, 0) // its successor's
+	r.losePower()
+	r.l = r.smallManager().Get(testPartition)
+	r.expectRepairFrom(r.source(r.good))
+}
+
 func TestRepairOfAnotherBatchKeepsNoWrongOffset(t *testing.T) {
 	s := newSummed(t, func(*summed) {})
 	s.flip(1, offsetByte, 1)

@@ -42,10 +42,11 @@
 //     predecessor's epoch before the checkpoint had the right one.
 //   - Recovery may take a gap before the last batch for a flipped bit, and cut it, if the log has no
 //     manifest or a checkpoint shows the end that it would have without the gap.
-//   - Only the scrubber finds wrong offsets in two batches in a row, an offset that stays within a
-//     gap, or a stale closed segment with the same size and first batch (batchsum.go). It takes a
-//     batch as it first finds it if Apache Kafka or an older release wrote it, or if a restart or a
-//     truncation followed while its segment was active.
+//   - Reads miss wrong offsets in two batches in a row, an offset that stays within a gap, and a
+//     stale closed segment with the same size and first batch. The next scrub finds them
+//     (batchsum.go), unless a compaction comes first. It takes a batch as it first finds it if
+//     Apache Kafka or an older release wrote it, or if a restart or a truncation followed while its
+//     segment was active.
 //   - In a compacted topic, and in a compressed batch of version 0 or 1, a wrong offset next to a
 //     corrupt batch counts as a gap until the repair compares it with the other replicas. The
 //     repair omits the records of that gap if no replica serves any during the comparison, or if

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"math"
 
@@ -124,12 +125,13 @@ func (r *logReader) walkSegments(next func(error)) {
 	}, next)
 }
 
+// walkSegment takes all of a closed segment for corrupt if it contradicts the manifest's sum. The
+// log would otherwise adopt a wrong epoch from it, and then no replica's copy would fit.
 func (r *logReader) walkSegment(i int, done func(error)) {
-	l, g, found := r.log, r.all[i], &r.found.Segments[i]
-	w := &walkedSegment{invalid: map[int]*invalidRun{}}
-	w.whole = prefix{*newSegment(g.base, g.createdMs), recent{all: l.recent.all}}
-	r.walks[i], r.rules.epoch = w, r.scope.EpochBefore(&r.found, i, r.rules.epoch)
-	o := r.walkOptions(g, int64(found.Size))
+	g, found := r.all[i], &r.found.Segments[i]
+	r.beginWalk(i)
+	r.rules.epoch = r.scope.EpochBefore(&r.found, i, r.rules.epoch)
+	o, rules, sum := r.walkOptions(g, int64(found.Size)), r.rules, newSumCheck(g, int64(found.Size))
 	o.recovery = &r.rules
 	var failure error
 	r.walk(g, o, func(s *Span) bool {
@@ -137,24 +139,39 @@ func (r *logReader) walkSegment(i int, done func(error)) {
 			failure = s.Problem // a cut would be final, and the error may not be
 			return false
 		}
-		if s.Kind == SpanValid {
-			w.whole.recent.pushRecovered(s, g)
-		} else {
-			w.invalid[len(found.Runs)] = &invalidRun{*s, w.whole}
-			w.whole.recent = recent{all: l.recent.all} // it must be dense
-		}
-		w.whole.seg.addSpan(s, l.config.IndexIntervalBytes)
-		runs := len(found.Runs)
-		if found.Runs = addRun(found.Runs, s); s.Kind == SpanValid {
-			w.noteEdge(&s.Header, len(found.Runs) > runs)
-		}
+		sum.addValid(*s)
+		r.takeSpan(i, s)
 		return true
 	}, func(err error) {
-		if err == nil {
-			err = failure
+		if g.isDescribed && sum.differs() {
+			r.rules = rules
+			r.beginWalk(i)
+			r.takeSpan(i, &Span{
+				Kind: SpanCorrupt, End: o.Size, From: o.Base, To: o.End, Problem: errOtherBatches,
+			})
 		}
-		done(err)
+		done(cmp.Or(err, failure))
 	})
+}
+
+func (r *logReader) beginWalk(i int) {
+	g := r.all[i]
+	whole := prefix{*newSegment(g.base, g.createdMs), recent{all: r.log.recent.all}}
+	r.walks[i] = &walkedSegment{whole: whole, invalid: map[int]*invalidRun{}}
+	r.found.Segments[i].Runs = nil
+}
+
+func (r *logReader) takeSpan(i int, s *Span) {
+	l, w, found := r.log, r.walks[i], &r.found.Segments[i]
+	runs := len(found.Runs)
+	if found.Runs = addRun(found.Runs, s); s.Kind == SpanValid {
+		w.whole.recent.pushRecovered(s, r.all[i])
+		w.noteEdge(&s.Header, len(found.Runs) > runs)
+	} else {
+		w.invalid[runs] = &invalidRun{*s, w.whole}
+		w.whole.recent = recent{all: l.recent.all} // it must be dense
+	}
+	w.whole.seg.addSpan(s, l.config.IndexIntervalBytes)
 }
 
 // addRun appends the next span of a file to its runs.
