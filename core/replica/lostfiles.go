@@ -56,8 +56,8 @@ func (f *following) checkStart() {
 // follower truncates before that batch if the leader has another one there. It does not truncate
 // unasked: the batch is nearly always right, and this may be its last copy.
 //
-// Counter-example without it: a flipped bit raises B's last batch from offset 8 to 12 in a compacted
-// log. B fetches from 13 on, and joins the ISR without the records 9 to 12.
+// Counter-example without it: a flipped bit raises B's last batch from offset 8 to 12 in a
+// compacted log. B fetches from 13 on, and joins the ISR without the records 9 to 12.
 func (f *following) checkEnd() {
 	p, fetcher, epoch, own := f.p, f.fetcher, f.p.leaderEpoch, f.p.log.Unconfirmed()
 	if own == nil || f.isEndChecked || !p.isOutOfSync() {
@@ -91,7 +91,7 @@ func (f *following) checkEnd() {
 	})
 }
 
-// hasOtherEpoch reports whether the sender of a fetch response does not lead in the request's epoch.
+// hasOtherEpoch reports whether a response's sender does not lead in the fetch's epoch.
 func hasOtherEpoch(r *wire.Response) bool {
 	topics := r.Body.(*kmsg.FetchResponse).Topics
 	if len(topics) != 1 || len(topics[0].Partitions) != 1 {

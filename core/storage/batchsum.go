@@ -7,10 +7,10 @@ import (
 	"github.com/lockstep/lockstep/core/record"
 )
 
-// A batch's neighbours cannot show every wrong offset or leader epoch, nor a valid batch from before
-// a truncation. So a segment has a checksum of its batches' headers, which the manifest keeps. The
-// scrubber compares it, and so does a start that reads the segment. It does not show which batch
-// differs, so all of them then count as corrupt.
+// A batch's neighbours cannot show every wrong offset or leader epoch, nor a valid batch from
+// before a truncation. So a segment has a checksum of its batches' headers, which the manifest
+// keeps. The scrubber compares it, and so does a start that reads the segment. It does not show
+// which batch differs, so all of them then count as corrupt.
 
 var errOtherBatches = fmt.Errorf("%w: its batches have other offsets, leader epochs or CRCs than "+
 	"the log has written", ErrCorrupt)
@@ -25,7 +25,8 @@ type batchSum struct {
 func (s *batchSum) add(size, lastOffset int64, epoch int32, crc uint32) {
 	const odd = 0x9e3779b1 // each step is reversible, so a change of one value changes the result
 	s.size += size
-	for _, v := range [...]uint32{uint32(lastOffset), uint32(lastOffset >> 32), uint32(epoch), crc} {
+	low, high := uint32(lastOffset), uint32(lastOffset>>32)
+	for _, v := range [...]uint32{low, high, uint32(epoch), crc} {
 		s.hash = (s.hash ^ v) * odd
 		s.hash ^= s.hash >> 15
 	}

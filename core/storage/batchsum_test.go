@@ -122,6 +122,7 @@ func TestAStartAdoptsNoEpochThatContradictsTheSum(t *testing.T) {
 		}
 		r.append(r.l, batch(0, epoch, 1, 30, 1000), epoch)
 	}
+	r.settle(r.l)
 	r.sleep(3 * lateWriteDelay)
 	r.good = r.content(r.l)
 	r.flip(1, epochByte, 0) // its successor's

@@ -37,11 +37,11 @@
 // The CRC covers neither offsets nor leader epochs, and SegmentCheck cannot always make up for it:
 //
 //   - After a crash, no file may confirm the offset or the epoch of a batch in the last segment. A
-//     follower outside the ISR compares that batch with its leader's (unconfirmed.go). A replica that
-//     leads, or restarts again before that, keeps it. So does one whose last batch has got its
+//     follower outside the ISR compares that batch with its leader's (unconfirmed.go). A replica
+//     that leads, or restarts again before that, keeps it. So does one whose last batch has got its
 //     predecessor's epoch before the checkpoint had the right one.
-//   - Recovery may take a gap before the last batch for a flipped bit, and cut it, if the log has no
-//     manifest or a checkpoint shows the end that it would have without the gap.
+//   - Recovery may take a gap before the last batch for a flipped bit, and cut it, if the log has
+//     no manifest or a checkpoint shows the end that it would have without the gap.
 //   - Reads miss wrong offsets in two batches in a row, an offset that stays within a gap, and a
 //     stale closed segment with the same size and first batch. The next scrub finds them
 //     (batchsum.go), unless a compaction comes first. It takes a batch as it first finds it if

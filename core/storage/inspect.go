@@ -95,7 +95,8 @@ func inspect(l *Log, g *segment, done func(isComplete bool)) {
 		func(next func(error)) { x.walk(g, o, x.visit, next) },
 		func(next func(error)) {
 			if x.sum.differs() {
-				x.found = []corruptRange{{from: g.base, to: o.End, end: x.size, why: errOtherBatches}}
+				all := corruptRange{from: g.base, to: o.End, end: x.size, why: errOtherBatches}
+				x.found = []corruptRange{all}
 			}
 			x.conclude(next)
 		})

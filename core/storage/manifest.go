@@ -15,10 +15,11 @@ import (
 // compaction or from retention, and a corrupt index from a valid one.
 //
 // A start takes a segment that differs from its description for corrupt. So the manifest loses a
-// description durably before that segment is deleted, truncated or replaced, and gains one only
-// when the files are durable. A file without a description is trusted, unless the manifest
-// says that it lists all segments. After Apache Kafka or an older release has run for some seconds,
-// the broker writes new manifests of the files it finds.
+// description durably before that segment is deleted, truncated or replaced (but see
+// replacement.isOldLost), and gains one only when the files are durable. A file without a
+// description is trusted, unless the manifest says that it lists all segments. After Apache Kafka
+// or an older release has run for some seconds, the broker writes new manifests of the files it
+// finds.
 
 // ManifestFile is the name of the manifest in a log's directory.
 const ManifestFile = "segment-manifest"
@@ -124,7 +125,8 @@ func (m *manifest) marshal(p event.Partition) []byte {
 		put(removableEntry, 0)
 	}
 	flags := m.flags
-	if slices.ContainsFunc(m.segments, func(d description) bool { return d.sums.batches.size > 0 }) {
+	hasSum := func(d description) bool { return d.sums.batches.size > 0 }
+	if slices.ContainsFunc(m.segments, hasSum) {
 		flags |= hasBatchSums
 	}
 	if flags != 0 {

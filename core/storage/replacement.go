@@ -21,8 +21,8 @@ type replacement struct {
 	upTo int64 // where the old segments end
 	made *segment
 
-	// isOldLost says that only the manifest shows what the old file lacks. So it describes that file
-	// until the swap is certain; a crash would otherwise leave a hole that passes for a gap.
+	// isOldLost says that only the manifest shows what the old file lacks. So it describes that
+	// file until the swap is certain; a crash would otherwise leave a hole that passes for a gap.
 	isOldLost bool
 
 	onAdopted func()                 // runs when made has become a segment of the log

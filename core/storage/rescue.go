@@ -103,7 +103,8 @@ func (r *relinker) writeDir(done func(error)) {
 		func(next func(error)) { d.Mkdir(l.dir, next) },
 		list,
 		ifMissing(partitionMetadataFile, func(next func(error)) {
-			WriteFileAtomic(d, l.path(partitionMetadataFile), marshalPartitionMetadata(l.topicID), next)
+			content := marshalPartitionMetadata(l.topicID)
+			WriteFileAtomic(d, l.path(partitionMetadataFile), content, next)
 		}),
 		ifMissing(epochFile, l.checkpoint.write),
 		ifMissing(ManifestFile, func(next func(error)) {

@@ -65,7 +65,7 @@ func TestACrashAfterARemovalLeavesNoSilentHole(t *testing.T) {
 			}
 			s.log.SetConfig(s.config)
 			if !hasManifest && strings.HasSuffix(t.Name(), "files_roll") {
-				continue // the roll has preceded the notice, and nothing is left of the older segments
+				continue // the roll came first, and nothing is left of the older segments
 			}
 			s.wait(5 * time.Second)
 			if isOver && (s.log.LogEndOffset() < 13 || len(s.log.CorruptRanges()) > 0) {

@@ -34,8 +34,8 @@ func (d *decision) findUnconfirmed() {
 }
 
 // firstOtherEpoch returns the first offset from base on at which the batches and the checkpoint
-// have different epochs, or Never. The checkpoint may lack the latest epochs, so one of those counts
-// only if it begins with the last batch.
+// have different epochs, or Never. The checkpoint may lack the latest epochs, so one of those
+// counts only if it begins with the last batch.
 func (d *decision) firstOtherEpoch(base, lastBatch Offset) Offset {
 	stored, first := d.Checkpoint, Never
 	if len(stored) > 0 {
