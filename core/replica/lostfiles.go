@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/wire"
 )
@@ -85,6 +86,7 @@ func (f *following) checkEnd() {
 			return
 		}
 		if f.isEndChecked = true; differs {
+			p.emit(event.Diverged, p.leaderID, from, "")
 			f.truncateTo(from)
 		}
 		f.resume()
