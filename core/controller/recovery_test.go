@@ -426,3 +426,17 @@ func TestAnOlderWinnerStaysEligibleAlthoughItNeverReportsItsRecovery(t *testing.
 	w.heartbeat(2)
 	w.expectLeader(2)
 }
+
+func TestANewControllerKnowsThatASilentWinnerHasNotLed(t *testing.T) {
+	w := outage(t, nil)
+	w.crashed(1, 5)
+	w.crashed(2, 7)
+	w.wait(5 * time.Minute)
+	w.expectLeader(2)
+	w.failOver(9)
+	w.expire(2, 3)
+	w.crashed(3, 9)
+	w.expectLeader(metadata.NoLeader)
+	w.heartbeat(2)
+	w.expectLeader(3)
+}

@@ -20,15 +20,17 @@ func TestOnlyAConfirmedLeaderReturnsOffsetOutOfRange(t *testing.T) {
 		want              *kerr.Error
 		within            time.Duration
 	}{
-		"it leads":           {want: kerr.OffsetOutOfRange, within: 20 * time.Millisecond},
-		"it has a successor": {before: depose, want: kerr.NotLeaderForPartition, within: 2 * rangeTimeout},
+		"it leads": {want: kerr.OffsetOutOfRange, within: 20 * time.Millisecond},
+		"it has a successor": {
+			before: depose, want: kerr.NotLeaderForPartition, within: 2 * roundTimeout,
+		},
 		"it learns of its successor": {
 			before: depose, meanwhile: func(c *cluster) { c.publish(1) },
 			want: kerr.NotLeaderForPartition, within: 20 * time.Millisecond,
 		},
 		"a follower is down, and the controller is no witness": {
 			before: func(c *cluster) { c.nodes[3].kill(false) }, hasOldController: true,
-			want: kerr.OffsetOutOfRange, within: 2 * rangeTimeout,
+			want: kerr.OffsetOutOfRange, within: 2 * roundTimeout,
 		},
 	} {
 		c := newCluster(t, 3, coordinated)

@@ -105,9 +105,10 @@ func Promises() []Promise {
 			Holds: "one member holds a record at a time; a finished record is not delivered " +
 				"again, every other one is, at most up to the delivery limit; an archived " +
 				"record has one dead letter",
-			Limits: "A deposed leader may deliver a record again (`leader-deposed`). A lost " +
-				"response uses up a delivery (`fetch-unanswered`). A new leader may repeat " +
-				"a dead letter (`letter-repeated`).",
+			Limits: "A lost response uses up a delivery (`fetch-unanswered`). A new leader may " +
+				"repeat a dead letter (`letter-repeated`).",
+			Unsafe: "With Apache Kafka's rules, or after an unclean election, a deposed leader " +
+				"may deliver a record again (`leader-deposed`).",
 		},
 		{
 			ID: "P12", With: "unclean.recovery.rule=most-complete, the default",
@@ -142,13 +143,15 @@ func Promises() []Promise {
 			Holds: "whatever happens by accident to the files or the wall clock of one node, " +
 				"clients get right answers and the other nodes keep their records; the node " +
 				"logs what it found and heals itself, or stops and names the file with its " +
-				"identity, or the unreadable one with its votes. " +
+				"identity if it has no copy or the file is still valid, or the unreadable one " +
+				"with its votes. " +
 				"A single replica rebuilds a corrupt derived file, and " +
 				"reports a hole",
 			Limits: "The limits of P8 apply. A node cannot notice a change of a file that no " +
 				"manifest describes: it was changing, empty or seconds old at a crash, or Apache " +
 				"Kafka or an older release wrote it. A clock error of up to twice " +
-				"`clock.max.skew.ms` takes effect.",
+				"`clock.max.skew.ms` takes effect in the timestamps that brokers write, and in " +
+				"the expiry of offsets, transactions and tokens.",
 		},
 		{
 			ID: "P15", With: "three racks, each with a voter and a replica of every partition, " +
