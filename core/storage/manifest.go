@@ -15,10 +15,11 @@ import (
 // compaction or from retention, and a corrupt index from a valid one.
 //
 // A start takes a segment that differs from its description for corrupt. So the manifest loses a
-// description durably before that segment is deleted, truncated or replaced, and gains one only
-// when the files are durable. A file without a description is trusted, unless the manifest
-// says that it lists all segments. After Apache Kafka or an older release has run for some seconds,
-// the broker writes new manifests of the files it finds.
+// description durably before that segment is deleted, truncated or replaced (but see
+// replacement.isOldLost), and gains one only when the files are durable. A file without a
+// description is trusted, unless the manifest says that it lists all segments. After Apache Kafka
+// or an older release has run for some seconds, the broker writes new manifests of the files it
+// finds.
 
 // ManifestFile is the name of the manifest in a log's directory.
 const ManifestFile = "segment-manifest"
@@ -33,14 +34,16 @@ const manifestVersion = 0
 // removableEntry stands in the place of an epoch, before manifest.removable. An entry of 0 comes
 // first and stands for manifest.hasGap: release 1.5.0 writes none, and reads it without effect.
 // A negative entry has the negated flags, and manifest.removable follows it even if that is 0.
+// With hasBatchSums, an entry for each segment lies between the two.
 const removableEntry = -2
 
 // manifestFlags are the bits of such an entry.
 type manifestFlags int64
 
 const (
-	listsAll manifestFlags = 1 << iota // see recovery.Complete
-	isMixed                            // see Log.IsMixed
+	listsAll     manifestFlags = 1 << iota // see recovery.Complete
+	isMixed                                // see Log.IsMixed
+	hasBatchSums                           // only in the file
 )
 
 // manifest is the content of a ManifestFile.
@@ -71,6 +74,7 @@ type segmentSums struct {
 	firstBatch            uint32 // its CRC, which tells the segment from another log's
 	index, times, aborted uint32
 	snapshot              uint32 // of the producer snapshot at the segment's base
+	batches               batchSum
 }
 
 // checksum is not zero for an empty file, which also stands for a missing transaction index.
@@ -120,10 +124,18 @@ func (m *manifest) marshal(p event.Partition) []byte {
 	if m.hasGap {
 		put(removableEntry, 0)
 	}
-	if m.flags != 0 {
-		put(removableEntry, -int64(m.flags))
+	flags := m.flags
+	hasSum := func(d description) bool { return d.sums.batches.size > 0 }
+	if slices.ContainsFunc(m.segments, hasSum) {
+		flags |= hasBatchSums
 	}
-	if m.removable > 0 || m.flags != 0 {
+	if flags != 0 {
+		put(removableEntry, -int64(flags))
+	}
+	for i := 0; flags&hasBatchSums != 0 && i < len(m.segments); i++ {
+		put(removableEntry, m.segments[i].sums.batches.pack())
+	}
+	if m.removable > 0 || flags != 0 {
 		put(removableEntry, m.removable)
 	}
 	return binary.BigEndian.AppendUint32(b, manifestSum(p, b))
@@ -155,7 +167,7 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 	for n := next(); n > 0 && err == nil; n-- {
 		m.segments = append(m.segments, description{
 			base: next(), size: next(), maxTimestamp: next(), maxTimestampOffset: next(),
-			sums: segmentSums{sum(), sum(), sum(), sum(), sum()},
+			sums: segmentSums{sum(), sum(), sum(), sum(), sum(), batchSum{}},
 		})
 	}
 	for len(b) > 0 {
@@ -164,6 +176,10 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 			m.epochs = append(m.epochs, EpochEntry{int32(key), offset})
 		case offset < 0:
 			m.flags = manifestFlags(-offset)
+			for i := 0; m.flags&hasBatchSums != 0 && i < len(m.segments); i++ {
+				next() // removableEntry
+				m.segments[i].sums.batches = unpackBatchSum(next())
+			}
 		default:
 			m.removable, m.hasGap = offset, m.hasGap || offset == 0 && m.flags == 0
 		}
@@ -171,5 +187,6 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 	if err != nil {
 		return manifest{}, err
 	}
+	m.flags &^= hasBatchSums
 	return m, nil
 }
