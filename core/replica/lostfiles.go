@@ -112,7 +112,9 @@ func (f *following) dropLastEpoch() bool {
 	if !isUnchecked || !f.p.isOutOfSync() {
 		return false
 	}
-	if start = max(start, log.LogStartOffset()); f.mayDrop(start) {
+	if at := logOffset(log.LogStartOffset()); logOffset(start) < at { // a truncation would keep it
+		_ = f.restart(restart{why: epochUnchecked, at: at, unsaved: at}) // the error comes again
+	} else if f.mayDrop(start) {
 		f.truncateTo(start)
 	}
 	return true

@@ -22,6 +22,7 @@ const (
 	producersArrived                // the same, for a replica that had to keep its producers
 	startInDoubt                    // the log has lost its oldest segments; see checkStart
 	filesMixed                      // its files are from different moments; see checkStart
+	epochUnchecked                  // its last epoch is wrong, and began before its start
 	removalsMissed                  // it may lack tombstones or markers; see takeRemovable
 	startWithinBatch                // its start is inside the leader's first batch
 	movedToStore                    // the leader has the next records only in the remote store
@@ -60,6 +61,7 @@ var reasons = [...]struct {
 	producersArrived:  {"producers-arrived", Follower, endsBefore, false, noProducers},
 	startInDoubt:      {"start-in-doubt", Follower, keepsCopy, true, noProducers},
 	filesMixed:        {"files-mixed", Follower, keepsCopy, true, noProducers},
+	epochUnchecked:    {"epoch-unchecked", Follower, keepsCopy, true, noProducers},
 	removalsMissed:    {"removals-missed", Follower, keepsCopy, true, noProducers},
 	startWithinBatch:  {"start-within-batch", Follower, hasNoRecord, false, ownProducers},
 	movedToStore:      {"moved-to-store", Follower, endsBefore, false, remoteState},
