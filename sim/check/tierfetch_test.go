@@ -100,3 +100,25 @@ func TestListedOffsetsAreThoseOfBothTiers(t *testing.T) {
 		}
 	}
 }
+
+func TestListedOffsetsNeedNotCoverCopiesThatAnotherBrokerDeleted(t *testing.T) {
+	for _, timestamp := range []int64{LatestTiered, EarliestPendingUpload} {
+		for _, deleter := range []int32{1, 2} {
+			x := sixRecords(t)
+			u := x.copy(0, 2)
+			x.emit(1, event.Event{Kind: event.RemoteCopyFinished, Partition: orders, Len: 2})
+			x.s.Deleted(orders, 2)
+			x.checkpoint(2)
+			x.started(2, 2)
+			u.Broker = deleter
+			x.remove(u)
+			x.s.found = nil
+			x.s.Listed(x.s.Ask(1, orders, timestamp, false), Listed{Offset: -1}, "c0", x.now)
+			if deleter == 1 {
+				x.fires("H3", "P3", "the records below 2 were copied")
+			} else {
+				x.silent()
+			}
+		}
+	}
+}
