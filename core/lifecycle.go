@@ -28,6 +28,7 @@ type lifecycle struct {
 	broker      *Broker
 	epoch       int64 // of the registration; -1 before it
 	unfenced    bool
+	heartbeats  int64 // responses that called the broker unfenced
 	wasListed   int64 // the last epoch in which the metadata has shown the broker unfenced
 	ready       func()
 	released    func() // not nil: a controlled shutdown is under way
@@ -303,7 +304,9 @@ func (l *lifecycle) onHeartbeat(msg kmsg.Response, err error, told int) {
 	}
 	l.broker.noteCutOff(resp)
 	wasUnfenced := l.unfenced
-	l.unfenced = !resp.IsFenced
+	if l.unfenced = !resp.IsFenced; l.unfenced {
+		l.heartbeats++
+	}
 	if l.unfenced && !wasUnfenced && l.ready != nil {
 		l.ready()
 		l.ready = nil

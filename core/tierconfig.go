@@ -24,6 +24,8 @@ func (b *Broker) tierConfig() tier.Config {
 		IsDirectory:        b.cfg.ObjectStore().S3 == nil,
 		TaskInterval:       b.dynamicMillis("remote.log.manager.task.interval.ms"),
 		RequestTimeout:     b.cfg.RemoteRequestTimeout(),
+		HeartbeatInterval:  b.cfg.HeartbeatInterval,
+		SessionTimeout:     b.cfg.SessionTimeout,
 		CopyWindow:         b.quotaWindow("remote.log.manager.copy.quota.window."),
 		FetchWindow:        b.quotaWindow("remote.log.manager.fetch.quota.window."),
 		MaxPendingReads:    int(b.dynamicLong("remote.log.reader.max.pending.tasks")),

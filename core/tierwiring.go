@@ -14,6 +14,7 @@ func (b *Broker) openTier() {
 	b.tier = tier.New(&b.env, b.tierConfig(), tier.Needs{
 		Image:         b.loader.Image,
 		Replicas:      b.replicas,
+		Heartbeats:    func() int64 { return b.lifecycle.heartbeats },
 		SetSegments:   b.logs.SetRemoteSegments,
 		MetadataTopic: config.RemoteLogMetadata,
 		Create:        func() { b.server.CreateInternal(config.RemoteLogMetadata) },

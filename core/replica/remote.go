@@ -41,6 +41,12 @@ type RemoteRecords struct {
 // the middle of the change and must not change the partition before the turn ends.
 func (m *Manager) OnPartitionChange(f func(*Partition)) { m.onPartitionChange = f }
 
+// AwaitMetadata calls done with true when the broker has applied all metadata that is committed
+// now, or if the controller has no barriers. The broker must be registered.
+func (m *Manager) AwaitMetadata(done func(bool)) {
+	m.barriers.request(func(err error) { done(err == nil || err == errNoBarriers) })
+}
+
 func (p *Partition) tellChanged() {
 	if p.m.onPartitionChange != nil {
 		p.m.onPartitionChange(p)

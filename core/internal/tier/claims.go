@@ -27,8 +27,12 @@ type claims struct {
 
 	renewals          int64
 	renewing, looking bool
+	confirming        bool // a report waits for a barrier
 	wasListed         bool // the last listing had this process's claim
 	foreign           map[string]*foreignClaim
+
+	hasJoined   bool              // the image has had this process's registration
+	doubtsUntil scheduler.Instant // no wait ends before; see apply
 
 	waitsUntil scheduler.Instant // 0: the wait has not begun
 	isQuiet    bool              // the last look began after the wait, and found no sign
@@ -57,6 +61,26 @@ var errUnclaimed = errors.New("another cluster may use the remote segments")
 
 func (c *claims) interval() time.Duration { return min(c.m.cfg.TaskInterval, maxClaimInterval) }
 func (c *claims) wait() time.Duration     { return quietRounds * c.interval() }
+
+// heartbeatWait is the time within which an unfenced broker gets another response to a heartbeat.
+func (c *claims) heartbeatWait() time.Duration { return 2 * c.m.cfg.HeartbeatInterval }
+
+// apply lengthens the first wait of a process that joins running brokers. They may be those of the
+// original cluster, whose claims are not foreign until their sessions have expired in this one.
+func (c *claims) apply(img *metadata.Image) {
+	if c.hasJoined || !isRegistered(img, c.own()) {
+		return
+	}
+	c.hasJoined = true
+	isAlone := true
+	img.Brokers(func(b *metadata.Broker) bool {
+		isAlone = b.Fenced || b.ID == c.m.cfg.NodeID
+		return isAlone
+	})
+	if !isAlone && c.prefix() != "" {
+		c.doubtsUntil = c.m.now().Add(c.m.cfg.SessionTimeout + c.heartbeatWait() + c.wait())
+	}
+}
 
 // mayDelete reports whether a recent look has found no other cluster.
 func (c *claims) mayDelete() bool {
@@ -123,6 +147,7 @@ func (c *claims) renew() {
 	c.renewals++
 	claim := remotelog.Claim{
 		Offset: img.Offset(), Renewal: c.renewals, WaitMs: c.wait().Milliseconds(),
+		Heartbeats: c.m.needs.Heartbeats(),
 	}
 	c.m.store.putClaim(c.own().Key(c.prefix()), claim.Marshal(), func(error) { c.renewing = false })
 }
@@ -182,7 +207,7 @@ func (c *claims) extendWait() {
 }
 
 func (c *claims) waitFor(d time.Duration) {
-	c.isQuiet, c.waitsUntil = false, max(c.waitsUntil, c.m.now().Add(d))
+	c.isQuiet, c.waitsUntil = false, max(c.waitsUntil, c.doubtsUntil, c.m.now().Add(d))
 }
 
 // read compares a foreign claim with its last content and with the metadata. A claim that is
@@ -218,10 +243,12 @@ func (c *claims) read(
 // isSign reports whether a claim suggests another cluster. last is zero for its first read.
 //
 // A copy that does not start a broker has the original's process in its metadata, fenced. A fenced
-// broker of this cluster renews its claim only while its image stays before the fencing.
+// broker of this cluster renews its claim only while its image stays before the fencing, and no
+// controller calls it unfenced. The offset alone would miss an original whose metadata is quiet.
 func isSign(img *metadata.Image, who remotelog.Claimant, last, claim remotelog.Claim) bool {
 	if isRegistered(img, who) {
-		hasAdvanced := last.Renewal > 0 && claim.Offset != last.Offset
+		hasAdvanced := last.Renewal > 0 &&
+			(claim.Offset != last.Offset || claim.Heartbeats != last.Heartbeats)
 		return !isActive(img, who) && (hasAdvanced || claim.Offset > img.Offset())
 	}
 	return claim != last || contradicts(img, who, claim)
@@ -241,15 +268,34 @@ func (c *claims) onSign(
 	key string, who remotelog.Claimant, f *foreignClaim, claim remotelog.Claim,
 ) {
 	asked := time.Duration(min(claim.WaitMs, maxClaimWait.Milliseconds())) * time.Millisecond
-	c.waitFor(max(c.wait(), asked))
+	wait := max(c.wait(), asked)
+	if isRegistered(c.m.needs.Image(), who) {
+		wait += c.heartbeatWait() // its next sign needs a heartbeat
+	}
+	c.waitFor(wait)
 	// Another broker's claim from a later offset may only show that this image lags.
 	if claim.Offset > c.m.needs.Image().Offset() && who.Broker != c.m.cfg.NodeID {
 		return
 	}
-	if f.signs++; f.signs > signsToReport {
-		c.isShared = true
-		c.m.emit(event.RemoteStoreShared, key)
+	switch f.signs++; {
+	case f.signs <= signsToReport:
+	case !isRegistered(c.m.needs.Image(), who):
+		c.report(key)
+	case !c.confirming: // the controller may have unfenced it, and both images may lag
+		c.confirming = true
+		c.m.needs.Replicas.AwaitMetadata(func(isCurrent bool) {
+			c.confirming = false
+			if img := c.m.needs.Image(); isCurrent && !c.isQuiet && isRegistered(img, who) &&
+				!isActive(img, who) {
+				c.report(key)
+			}
+		})
 	}
+}
+
+func (c *claims) report(key string) {
+	c.isShared = true
+	c.m.emit(event.RemoteStoreShared, key)
 }
 
 // onLooked ends a look. keys are the claims whose processes are not registered.

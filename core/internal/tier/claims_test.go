@@ -81,7 +81,7 @@ func TestChangingClaimStopsDeletionsWhileItChanges(t *testing.T) {
 	r.expect(10, 10)
 }
 
-func TestClaimOfAFencedBrokerCountsOnlyIfItsOffsetAdvances(t *testing.T) {
+func TestClaimOfAFencedBrokerCountsIfItsOffsetAdvances(t *testing.T) {
 	for step, stored := range map[int64][]int64{0: nil, 1: {0}} {
 		r := filled(t, 1)
 		r.Apply(&metadata.RegisterBrokerRecord{
@@ -92,6 +92,44 @@ func TestClaimOfAFencedBrokerCountsOnlyIfItsOffsetAdvances(t *testing.T) {
 		r.runBeside(otherBroker, 20, func(i int64) int64 { return 50 + step*i })
 		r.expect(10, 10, stored...)
 		r.expectShared(step > 0)
+	}
+}
+
+// The rounds are shorter than the heartbeat interval and the session.
+func TestCopyWithoutTheRunningBrokersNoticesAQuietOriginal(t *testing.T) {
+	absent := remotelog.Claimant{Broker: 3, Incarnation: [16]byte{9}}
+	for _, isOriginal := range []bool{true, false} {
+		r := filled(t, 1)
+		register := func(isFenced bool) {
+			r.Apply(&metadata.RegisterBrokerRecord{
+				BrokerID: 3, BrokerEpoch: 2, IncarnationID: absent.Incarnation, Fenced: isFenced,
+			})
+			r.m.Apply(r.Image, &metadata.Delta{})
+		}
+		r.restart()
+		register(false)
+		r.deleteRecords(10)
+		for i := range int64(60) {
+			claim := remotelog.Claim{Offset: 50, Renewal: i + 1}
+			if isOriginal { // else it is a broker of this cluster that is cut off
+				claim.Heartbeats = i / 5
+			}
+			if r.writeClaim(absent, claim); i == 20 {
+				register(true)
+			}
+			r.Run(interval)
+		}
+		if r.expectShared(isOriginal); (len(r.logKeys()) > 0) != isOriginal {
+			t.Errorf("original %t: the store has %q", isOriginal, r.logKeys())
+		}
+	}
+}
+
+func TestClaimCountsTheHeartbeats(t *testing.T) {
+	r := filled(t, 1)
+	content, _ := r.bucket.Object(r.m.claims.own().Key(r.m.claims.prefix()))
+	if claim, ok := remotelog.ParseClaim(content); !ok || claim.Heartbeats != 7 {
+		t.Errorf("the claim is %q", content)
 	}
 }
 

@@ -37,6 +37,8 @@ type Config struct {
 
 	TaskInterval       time.Duration // remote.log.manager.task.interval.ms
 	RequestTimeout     time.Duration // remote.log.storage.request.timeout.ms
+	HeartbeatInterval  time.Duration // broker.heartbeat.interval.ms
+	SessionTimeout     time.Duration // broker.session.timeout.ms
 	CopyWindow         quota.Window  // remote.log.manager.copy.quota.window.*
 	FetchWindow        quota.Window  // remote.log.manager.fetch.quota.window.*
 	MaxPendingReads    int           // remote.log.reader.max.pending.tasks

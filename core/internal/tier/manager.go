@@ -20,6 +20,8 @@ import (
 type Needs struct {
 	Image    func() *metadata.Image
 	Replicas *replica.Manager
+	// Heartbeats returns remotelog.Claim.Heartbeats. Only a registered process calls it.
+	Heartbeats func() int64
 	// SetSegments gets the number of segments whose metadata is in memory.
 	SetSegments func(count int)
 	// MetadataTopic is the name of the topic with the segments' metadata. Create has it created.
@@ -88,6 +90,7 @@ func (m *Manager) Apply(img *metadata.Image, d *metadata.Delta) {
 	if slices.ContainsFunc(d.Configs, isOfBroker) {
 		m.configure()
 	}
+	m.claims.apply(img)
 	m.janitor.apply(img, d)
 	if slices.Contains(d.Topics, m.needs.MetadataTopic) {
 		for _, s := range m.shards {

@@ -68,6 +68,7 @@ func newRig(t testbroker.T, changes ...func(*rig)) *rig {
 	r.cfg = Config{
 		NodeID: 1, ClusterID: "c", Layout: remotelog.LocalLayout(), TaskInterval: interval,
 		RequestTimeout: timeout, CopyWindow: window, FetchWindow: window, MaxPendingReads: 10,
+		HeartbeatInterval: 5 * interval, SessionTimeout: 20 * interval,
 		CustomMetadataSize: 128, Dynamic: func() Dynamic { return r.dynamic },
 		Topic: func(name string) TopicConfig { return map[string]TopicConfig{"t": r.topic}[name] },
 	}
@@ -97,6 +98,7 @@ func (r *rig) start() {
 	r.Open(cfg)
 	r.m = New(r.Env, r.cfg, Needs{
 		Image: func() *metadata.Image { return r.Image }, Replicas: r.Replicas, Send: r.serve,
+		Heartbeats:  func() int64 { return 7 },
 		SetSegments: func(n int) { r.segments = n }, MetadataTopic: metadataTopic,
 		Create: func() {
 			if r.metadataErr != nil || r.Image.Topic(metadataTopic) != nil {

@@ -41,20 +41,22 @@ type Claim struct {
 	Offset  int64 // the end of the writer's metadata image, in which it was registered
 	Renewal int64 // counts the writes of the process
 	WaitMs  int64 // a claim that stays unchanged for this time has no live writer
+	// Heartbeats counts the responses in which a controller has called the process unfenced.
+	Heartbeats int64
 }
 
 // MaxClaimSize bounds a claim, with the lines that later versions may add before the checksum.
 const MaxClaimSize = 512
 
 const (
-	claimFormat    = "metadata.offset=%d\nrenewal=%d\nwait.ms=%d\n"
+	claimFormat    = "metadata.offset=%d\nrenewal=%d\nwait.ms=%d\nheartbeats=%d\n"
 	checksumFormat = "crc32=%08x\n"
 	checksumSize   = len("crc32=12345678\n")
 )
 
 // Marshal returns the claim as lines of text.
 func (c Claim) Marshal() []byte {
-	b := fmt.Appendf(nil, claimFormat, c.Offset, c.Renewal, c.WaitMs)
+	b := fmt.Appendf(nil, claimFormat, c.Offset, c.Renewal, c.WaitMs, c.Heartbeats)
 	return fmt.Appendf(b, checksumFormat, crc32.ChecksumIEEE(b))
 }
 
@@ -64,6 +66,6 @@ func ParseClaim(b []byte) (c Claim, ok bool) {
 	if !bytes.Equal(b[len(body):], fmt.Appendf(nil, checksumFormat, crc32.ChecksumIEEE(body))) {
 		return c, false
 	}
-	_, err := fmt.Sscanf(string(body), claimFormat, &c.Offset, &c.Renewal, &c.WaitMs)
+	_, err := fmt.Sscanf(string(body), claimFormat, &c.Offset, &c.Renewal, &c.WaitMs, &c.Heartbeats)
 	return c, err == nil && c.Offset >= 0 && c.WaitMs >= 0
 }

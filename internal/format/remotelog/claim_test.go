@@ -3,7 +3,7 @@ package remotelog
 import "testing"
 
 func TestClaimIsParsedOnlyIfItIsIntact(t *testing.T) {
-	want := Claim{Offset: 1 << 40, Renewal: 7, WaitMs: 90_000}
+	want := Claim{Offset: 1 << 40, Renewal: 7, WaitMs: 90_000, Heartbeats: 3}
 	b := want.Marshal()
 	if got, ok := ParseClaim(b); !ok || got != want {
 		t.Fatalf("%q is %+v, %t", b, got, ok)
