@@ -42,10 +42,8 @@ type RemoteRecords struct {
 func (m *Manager) OnPartitionChange(f func(*Partition)) { m.onPartitionChange = f }
 
 // AwaitMetadata calls done with true when the broker has applied all metadata that is committed
-// now, or if the controller has no barriers. The broker must be registered.
-func (m *Manager) AwaitMetadata(done func(bool)) {
-	m.barriers.request(func(err error) { done(err == nil || err == errNoBarriers) })
-}
+// now, or if the controller has no barriers. It may call done before it returns.
+func (m *Manager) AwaitMetadata(done func(bool)) { m.settings.Confirm(done) }
 
 func (p *Partition) tellChanged() {
 	if p.m.onPartitionChange != nil {
