@@ -36,6 +36,8 @@ type Partition struct {
 	follow  following
 	remote  RemoteLog // nil: the topic has no tiered storage
 
+	offloadable offloadable
+
 	produces        produceList    // wait for the high watermark
 	consumerFetches fetchList      // wait for the high watermark
 	followerFetches fetchList      // wait for the log end offset

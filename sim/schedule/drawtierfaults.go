@@ -178,20 +178,30 @@ func (x *tierStory) operatorAlters() []Fault {
 	if f.Kind == DisableTiering && x.topic.RF > 1 && x.IntN(3) > 0 {
 		return x.followerLearnsLate(f)
 	}
+	if f.Kind == DisableTiering {
+		return []Fault{x.learnsLate(x.leader()), f}
+	}
 	return []Fault{f}
+}
+
+// learnsLate withholds the next change of the metadata from a broker, while its segments roll and
+// leave the disk.
+func (x *tierStory) learnsLate(broker string) Fault {
+	x.topic.SegmentTime = min(x.topic.SegmentTime, x.o.tierPace()*400*time.Millisecond)
+	if x.topic.CopyLag == 0 {
+		x.topic.LocalRetention = time.Millisecond
+	}
+	// The broker must not give up its request: the next response would have all changes.
+	late := x.fault(HoldMessage, RoleController, 0, x.o.Cluster.quorumTimeout()*9/10)
+	late.Peer, late.Message = broker, metadataFetch+responseSuffix
+	late.Nth = 1 + x.IntN(2) // the record, or the high watermark that commits it
+	return late
 }
 
 // followerLearnsLate disables tiering and enables it at once. A follower gets the first change only
 // when it has deleted later records from its disk, and it may lead afterwards.
 func (x *tierStory) followerLearnsLate(disable Fault) []Fault {
-	x.topic.SegmentTime = min(x.topic.SegmentTime, x.o.tierPace()*400*time.Millisecond)
-	if x.topic.CopyLag == 0 {
-		x.topic.LocalRetention = time.Millisecond
-	}
-	// The broker must not give up its request: the next response would have both changes.
-	late := x.fault(HoldMessage, RoleController, 0, x.o.Cluster.quorumTimeout()*9/10)
-	late.Peer, late.Message = of(RoleFollower, x.partition), metadataFetch+responseSuffix
-	late.Nth = 1 + x.IntN(2) // the record, or the high watermark that commits it
+	late := x.learnsLate(of(RoleFollower, x.partition))
 	disable.For = pickMillis(x.Rand, 20, 100)
 	return []Fault{late, disable, x.elect(late.For + time.Second)}
 }

@@ -34,6 +34,8 @@ type Broker struct {
 	Image    *metadata.Image
 	Replicas *replica.Manager
 	Events   []event.Event
+	// BarrierErr fails the requests for barriers.
+	BarrierErr error
 }
 
 // New returns a broker whose logs are not open yet.
@@ -71,7 +73,7 @@ func (b *Broker) alterPartition(
 	req *kmsg.AlterPartitionRequest, done func(*kmsg.AlterPartitionResponse, error),
 ) {
 	if len(req.Topics) == 0 {
-		b.Env.Loop.Defer(func() { done(kmsg.NewPtrAlterPartitionResponse(), nil) })
+		b.Env.Loop.Defer(func() { done(kmsg.NewPtrAlterPartitionResponse(), b.BarrierErr) })
 	}
 }
 

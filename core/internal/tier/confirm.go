@@ -23,9 +23,10 @@ type confirmation struct {
 
 // confirmer is the state of a replica's read-backs.
 type confirmer struct {
-	dueUpTo  int64 // the last retention check wanted to delete up to here
-	reading  bool
-	deleting int // deletions that wait for the disk
+	dueUpTo     int64 // the last retention check wanted to delete up to here
+	allowedUpTo int64 // see replica.Partition.OffloadableUpTo
+	reading     bool
+	deleting    int // deletions that wait for the disk
 	// A local segment may need several read-backs in a row. The first must not expire before the
 	// deletion, so the clock for confirmations stops until the local start moves.
 	clock      scheduler.Instant
@@ -72,8 +73,27 @@ func (t *partition) publishConfirmed() int64 {
 	if t.m.env.Buggify.Costly() {
 		t.checkCopied(upTo)
 	}
+	t.confirmer.allowedUpTo = t.replica.OffloadableUpTo(t.copiedAndDue(v), t.offload)
+	upTo = min(upTo, t.confirmer.allowedUpTo)
 	log.SetCopiedUpTo(upTo)
 	return upTo
+}
+
+// copiedAndDue returns up to where the local records are copied and exceed local retention.
+func (t *partition) copiedAndDue(v *view) int64 {
+	log := t.log()
+	if v == nil {
+		return log.LocalStartOffset()
+	}
+	return min(log.LocallyExpiredUpTo(), v.coveredFrom(log.LocalStartOffset(), anySpan))
+}
+
+// offload reads back and deletes the local segments that a new copy or a barrier has made ready.
+func (t *partition) offload() {
+	if t.role.tiered && !t.m.stopped {
+		t.confirmCopies()
+		t.deleteConfirmed()
+	}
 }
 
 func (t *partition) isConfirmed(s *segment) bool {
@@ -108,7 +128,7 @@ func (t *partition) endOfDueSegment(offset int64) int64 {
 	if t.confirmer.dueUpTo <= offset && !log.IsFull() {
 		return offset
 	}
-	limit := min(log.LocallyExpiredUpTo(), log.HighWatermark())
+	limit := min(log.LocallyExpiredUpTo(), log.HighWatermark(), t.confirmer.allowedUpTo)
 	for _, s := range log.Segments() {
 		if !s.Settled || s.End > limit {
 			break

@@ -335,8 +335,7 @@ func (c *copier) finish() {
 			s.confirmed, c.attempt = a.read, nil
 			m.emitSegment(event.RemoteCopyFinished, &s.Segment, c.role.epoch, "")
 			if c.isCurrent() {
-				c.t.confirmCopies()
-				c.t.deleteConfirmed()
+				c.t.offload()
 			}
 		}
 		c.abandon()

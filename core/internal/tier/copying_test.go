@@ -478,3 +478,23 @@ func TestRunningBrokerDoesNotMarkAnEmptyMountPoint(t *testing.T) {
 		t.Errorf("the local log starts at %d", local)
 	}
 }
+
+func TestCopiedSegmentLeavesTheDiskOnlyAfterABarrier(t *testing.T) {
+	for _, isDisabled := range []bool{false, true} {
+		r := filled(t, 1, func(r *rig) { r.coordinates = true })
+		r.BarrierErr = kerr.NotController
+		r.produce(10)
+		r.settle()
+		r.expect(0, 10, 0, 10)
+		if isDisabled {
+			r.logConfig.Tiered = false
+			r.reconfigure()
+		}
+		r.BarrierErr = nil
+		if r.settle(); isDisabled {
+			r.expect(10, 10, 0, 10)
+		} else {
+			r.expect(0, 20, 0, 10)
+		}
+	}
+}

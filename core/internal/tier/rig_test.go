@@ -43,6 +43,7 @@ type rig struct {
 	bucket *simstore.Bucket
 	cfg    Config
 
+	coordinates bool // replica.coordination.enable
 	logConfig   storage.LogConfig
 	topic       TopicConfig
 	dynamic     Dynamic
@@ -88,6 +89,7 @@ func keepsLocalSegments(r *rig) { r.logConfig.LocalRetentionBytes = -1 }
 func (r *rig) start() {
 	cfg := replica.DefaultConfig(1)
 	cfg.RetentionCheckInterval, cfg.InitialTaskDelay = interval, 0
+	cfg.Coordination = r.coordinates
 	cfg.TransactionVerification = func() bool { return false }
 	cfg.LogConfig = func(p event.Partition) storage.LogConfig {
 		if p.Topic == metadataTopic {

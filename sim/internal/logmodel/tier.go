@@ -38,6 +38,7 @@ type Tier struct {
 
 	// These are offsets of the metadata log.
 	EnabledAt  int64 // of the first image that had tiering enabled
+	OnAt       int64 // of the newest one
 	DisabledAt int64 // of the newest image that had it disabled again; 0: none
 
 	ForfeitedTo  int64 // disabling has given up the remote records below this offset
@@ -50,6 +51,8 @@ type RemoteCopy struct {
 	Live  int            // segments in COPY_SEGMENT_FINISHED that have it
 	Last  *RemoteSegment // the last segment that had it; nil: it was never copied
 	Bytes oracle.Batch   // in that segment
+	// LateAfter is Tier.OnAt at the first copy, if tiering was disabled then; else 0.
+	LateAfter int64
 }
 
 // TierOf returns a partition's tier, which begins now if the partition has none yet.
@@ -90,13 +93,22 @@ func (c *Cluster) NoteTierConfig(p *Partition, img *metadata.Image) {
 	}
 	switch t := p.Tier; {
 	case IsSet(img, p, "remote.storage.enable"):
-		c.TierOf(p)
+		t = c.TierOf(p)
+		t.OnAt = max(t.OnAt, img.Offset())
 	case t != nil && img.Offset() > max(t.EnabledAt, t.DisabledAt):
 		t.DisabledAt = img.Offset()
 		for _, g := range t.Segments {
 			t.Forfeit(g)
 		}
 	}
+}
+
+// IsOff reports whether the newest image of any node has tiering disabled.
+func (t *Tier) IsOff() bool { return t.DisabledAt > t.OnAt }
+
+// WasCopiedLate reports whether tiering has been disabled since before a batch's first copy.
+func (t *Tier) WasCopiedLate(id int32) bool {
+	return t.IsOff() && t.OnAt > 0 && t.CopyOf(id).LateAfter == t.OnAt
 }
 
 // Forfeit notes that an operator has disabled tiering since the copy of a segment began.

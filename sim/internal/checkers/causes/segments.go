@@ -73,6 +73,7 @@ func (p *process) isExpired(r *logmodel.Replica, x extent, ms, bytes int64) bool
 
 // checkLocalRetention (I39) confirms why a tiered log deletes its local records below an offset.
 // A broker does not trust a timestamp in the future, and deletes all that it can from a full disk.
+// Otherwise a barrier keeps it from deleting records that were copied after tiering was disabled.
 func (p *process) checkLocalRetention(r *logmodel.Replica, start int64) {
 	t, x := p.configOf(r).Tiering(), extentOf(r, r.Local(), start)
 	if x.size > 0 && !p.isImpaired() && !p.hasHad(schedule.BendsClock, 0) &&
@@ -80,5 +81,11 @@ func (p *process) checkLocalRetention(r *logmodel.Replica, start int64) {
 		p.expect(judge.I39, p.isExpired(r, x, t.LocalRetentionMs, t.LocalRetentionBytes),
 			"deleted the local record %s within its retention of %d ms and %d bytes",
 			logmodel.RecordName(r.Partition.ID, start-1), t.LocalRetentionMs, t.LocalRetentionBytes)
+	}
+	if i := r.SlotAt(start - 1); x.size > 0 && i < len(r.Slots) && r.Partition.Tier != nil &&
+		p.Ledger.IsCoordinated() && !p.isImpaired() && !p.IsForked() {
+		p.expect(judge.I39, !r.Partition.Tier.WasCopiedLate(r.Slots[i].Batch),
+			"deleted the local record %s, which was copied after tiering was disabled",
+			logmodel.RecordName(r.Partition.ID, start-1))
 	}
 }

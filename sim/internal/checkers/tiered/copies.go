@@ -101,6 +101,9 @@ func takeBatches(g *logmodel.RemoteSegment, log []byte) error {
 			return fmt.Errorf("continues at offset %d, not at %d", base, next)
 		}
 		c := p.Tier.CopyOf(id)
+		if c.Last == nil && p.Tier.IsOff() {
+			c.LateAfter = p.Tier.OnAt
+		}
 		c.Live, c.Last, c.Bytes = c.Live+1, g, b
 		g.Batches, next = append(g.Batches, id), b.LastOffset()+1
 	}
