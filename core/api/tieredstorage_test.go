@@ -237,6 +237,39 @@ func TestFollowerOfAFormerlyCompactedTopicJoinsBelowMinISR(t *testing.T) {
 	}
 }
 
+// The compacted part ends in the leader's active segment. Without a transaction, the follower needs
+// no further copy.
+func TestLeaderCopiesWhatAFollowerWaitsForAlthoughCopiesAreDisabled(t *testing.T) {
+	for _, hasTransaction := range []bool{false, true} {
+		w := newTieredWorld(t, 3, "replica.lag.time.max.ms=2000", "transaction.state.log.min.isr=2")
+		w.set("segment.bytes=1024", "remote.copy.lag.ms=-1", "remote.copy.lag.bytes=3000")
+		away, p := w.killFollower(), w.initialize("id", 2)
+		if hasTransaction {
+			w.code("produce", p.produce(0, "open").ErrorCode, nil)
+		}
+		if w.append(10); hasTransaction {
+			p.end(true)
+			w.wait(time.Second)
+		}
+		w.append(10)
+		w.set("local.retention.bytes=4000")
+		w.wait(10 * time.Second)
+		w.set("remote.log.copy.disable=true", "local.retention.bytes=-2", "local.retention.ms=-2")
+		leader, want := w.log(w.leaderNode()), w.listed(-6)
+		leader.SetRemovable(leader.LogEndOffset())
+		if hasTransaction {
+			want = leader.LogEndOffset()
+		}
+		w.boot(away, func(error) {})
+		w.awaitFullISR()
+		w.append(20)
+		w.wait(10 * time.Second)
+		if got := w.listed(-6); got != want {
+			t.Errorf("transaction %v: copied up to %d, want %d", hasTransaction, got, want)
+		}
+	}
+}
+
 // The follower keeps its first restored state. Local retention then overtakes it, and the second
 // state has a transaction whose marker may be gone.
 func TestFollowerChecksEveryRestoredState(t *testing.T) {

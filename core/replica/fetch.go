@@ -227,6 +227,7 @@ func (op *delayedFetch) readPartition(i int, first bool) error {
 		return kerr.OffsetOutOfRange
 	}
 	if f != nil && p.mustRestore(e.Offset) {
+		p.lead.awaitedCopyEnd = max(p.lead.awaitedCopyEnd, e.Coordination.Removable)
 		return kerr.OffsetMovedToTieredStorage
 	}
 	if f != nil && e.Coordination.WantsProducers && p.m.cfg.Coordination {

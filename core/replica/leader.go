@@ -15,12 +15,13 @@ type leader struct {
 	followers  []follower // by id
 	isr        isrState
 
-	handOverAfter scheduler.Instant // see handOverPause
-	awaitsRule    bool              // see commitByRule
-	round         int64             // see BeginRound
-	holdsRemovals bool              // see HoldRemovals
-	producers     producersAt
-	witness       witnessing
+	handOverAfter  scheduler.Instant // see handOverPause
+	awaitsRule     bool              // see commitByRule
+	round          int64             // see BeginRound
+	holdsRemovals  bool              // see HoldRemovals
+	awaitedCopyEnd int64             // see AwaitedCopyEnd
+	producers      producersAt
+	witness        witnessing
 }
 
 func (l *leader) follower(id int32) *follower {

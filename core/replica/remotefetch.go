@@ -21,6 +21,16 @@ func (p *Partition) mustRestore(offset int64) bool {
 	return p.IsRemote(offset) && (p.remote == nil || p.remote.CanRestoreFollowers())
 }
 
+// AwaitedCopyEnd returns the offset that a remote segment must reach before a follower of this
+// leader can continue after it, or 0; see takeRemovable. Such a follower repeats the leader's
+// removable offset in its fetches of remote records.
+func (p *Partition) AwaitedCopyEnd() int64 {
+	if !p.IsLeader() {
+		return 0
+	}
+	return min(p.lead.awaitedCopyEnd, p.log.Removable())
+}
+
 // awaitLoad has entry i wait for the remote store. err wraps ErrNotLoaded.
 func (op *delayedFetch) awaitLoad(i int, p *Partition, err error) {
 	if op.remote.waits = true; p.remote != nil {

@@ -79,7 +79,8 @@ func (f *following) takeRemovable(offset, leaderLogStart int64) bool {
 		wasAllRemote := p.isAllRemote()
 		err := f.restart(restart{why: removalsMissed, at: logOffset(leaderLogStart), unsaved: 0})
 		if err == nil && wasAllRemote {
-			f.restartsAfter = offset
+			f.restartsAfter, f.heardRemovable = offset, offset // see AwaitedCopyEnd
+			p.log.SetRemovable(max(p.log.Removable(), offset))
 		}
 		return false
 	}

@@ -53,7 +53,21 @@ const quotaPause = 100 * time.Millisecond
 
 func (c *copier) mayCopy() bool {
 	t := c.t
-	return t.role.leads && t.role.tiered && !t.topic.CopyDisabled && !t.m.stopped
+	return t.role.leads && t.role.tiered && !t.m.stopped && (!t.topic.CopyDisabled || c.isAwaited())
+}
+
+// isAwaited reports whether a follower of a formerly compacted topic cannot catch up without more
+// copies. No setting withholds those.
+func (c *copier) isAwaited() bool {
+	return max(c.t.cachedView.end(), c.t.log().LocalStartOffset()) < c.t.replica.AwaitedCopyEnd()
+}
+
+// rollAwaited closes the active segment if such a follower waits for a part of it.
+func (c *copier) rollAwaited() {
+	segments := c.t.log().Segments()
+	if segments[len(segments)-1].Base < c.t.replica.AwaitedCopyEnd() {
+		c.t.log().Roll()
+	}
 }
 
 func (c *copier) isCurrent() bool { return c.role == c.t.role && c.mayCopy() }
@@ -80,6 +94,9 @@ func (c *copier) abandon() {
 func (c *copier) next() {
 	if c.busy || !c.mayCopy() {
 		return
+	}
+	if c.isAwaited() {
+		c.rollAwaited()
 	}
 	if _, isDue := c.due(); !isDue {
 		if c.attempt != nil && c.t.remote() != nil {
@@ -112,7 +129,7 @@ func (c *copier) due() (storage.SegmentInfo, bool) {
 // hasLagged reports whether the first of these segments has waited for remote.copy.lag.*.
 func (c *copier) hasLagged(segments []storage.SegmentInfo) bool {
 	ms, size := c.t.topic.CopyLagMs, c.t.topic.CopyLagBytes
-	if ms == 0 || size == 0 || ms < 0 && size < 0 || c.t.log().IsFull() {
+	if ms == 0 || size == 0 || ms < 0 && size < 0 || c.t.log().IsFull() || c.isAwaited() {
 		return true
 	}
 	after := int64(0)
