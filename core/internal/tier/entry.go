@@ -17,20 +17,25 @@ const imageOffsetHeader = "lockstep.metadata.offset"
 // markedHeader is an empty header that says that the cluster's store has had its marker.
 const markedHeader = "lockstep.store.marked"
 
+// logStartHeader has an offset below which the records of a segment are deleted; see logstart.go.
+const logStartHeader = "lockstep.log.start.offset"
+
 // entry is a record of the metadata topic.
 type entry struct {
 	offset      int64
 	record      remotelog.Record
 	imageOffset int64 // see imageOffsetHeader; 0: none
+	logStart    int64 // see logStartHeader; 0: none
 	isMarked    bool  // see markedHeader
 }
 
 // encodeEntries returns a batch of records. imageOffset is 0 if the topic does not exist.
-func encodeEntries(records []remotelog.Record, imageOffset, nowMs int64) record.Batch {
-	var headers []record.RecordHeader
+func encodeEntries(
+	records []remotelog.Record, imageOffset, nowMs int64, headers ...record.RecordHeader,
+) record.Batch {
 	if imageOffset > 0 {
 		value := binary.BigEndian.AppendUint64(nil, uint64(imageOffset))
-		headers = []record.RecordHeader{{Key: []byte(imageOffsetHeader), Value: value}}
+		headers = append(headers, record.RecordHeader{Key: []byte(imageOffsetHeader), Value: value})
 	}
 	headers = append(headers, record.RecordHeader{Key: []byte(markedHeader)})
 	b := record.NewBuilder(nil, record.BatchOptions{ProducerID: record.NoProducerID, LeaderEpoch: -1})
@@ -91,6 +96,9 @@ func (d *entries) add(offset int64, r *record.Record) {
 		e.isMarked = e.isMarked || string(h.Key) == markedHeader
 		if string(h.Key) == imageOffsetHeader && len(h.Value) == 8 {
 			e.imageOffset = int64(binary.BigEndian.Uint64(h.Value))
+		}
+		if string(h.Key) == logStartHeader && len(h.Value) == 8 {
+			e.logStart = int64(binary.BigEndian.Uint64(h.Value))
 		}
 	}
 	d.all = append(d.all, e)

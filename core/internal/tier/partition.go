@@ -29,6 +29,8 @@ type partition struct {
 	cachedView view
 	viewOf     viewSource
 
+	isRecordingStart bool // see recordLogStart
+
 	confirmer  confirmer
 	refinement epochRefinement
 	copier     copier
@@ -176,6 +178,7 @@ func (t *partition) runTasks() {
 	if t.role.tiered {
 		t.closeGap()
 		t.applyRetention()
+		t.recordLogStart()
 		t.copier.next()
 	}
 	t.expirer.next()

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/disk/simstore"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -109,6 +110,41 @@ func TestLeaderThatLostItsLogContinuesAfterTheStoreWithItsProducers(t *testing.T
 		r.log().EpochAt(14) != 0 {
 		t.Errorf("producers %v, %v; epochs %v", producers, err, r.log().Epochs())
 	}
+}
+
+func TestDeletedRecordsStayDeletedAfterTheLossOfTheLastDisk(t *testing.T) {
+	for _, mayDelete := range []bool{true, false} {
+		for _, start := range []int64{5, 10, 15, 20} {
+			r := filled(t, 2)
+			if !mayDelete {
+				r.writeClaim(otherProcess, remotelog.Claim{Offset: 2, Renewal: 1})
+				r.settle()
+			}
+			r.deleteRecords(start)
+			r.Run(3 * r.m.grace())
+			recorded := r.m.shards[0].next
+			if r.settle(); r.m.shards[0].next != recorded {
+				t.Errorf("start %d: the leader keeps writing metadata", start)
+			}
+			r.restart("t-0")
+			r.expectLeads(start, 20)
+		}
+	}
+}
+
+// The leader of epoch 0 has deleted records whose offsets an unclean election has used again.
+func TestRecordedLogStartOfAnotherHistoryIsIgnored(t *testing.T) {
+	r := newRig(t, keepsLocalSegments)
+	r.produce(11)
+	r.settle()
+	r.partition().remote().segments[0].deletedBelow = 8
+	r.Elect(topicID, 2)
+	r.log().TruncateTo(3, r.Must)
+	r.settle()
+	r.Elect(topicID, 1)
+	r.produce(10)
+	r.partition().adoptLogStart()
+	r.expectLeads(3, 13)
 }
 
 func TestLeaderThatCannotLoadTheLastCheckpointTakesItsEpochsFromTheSegments(t *testing.T) {

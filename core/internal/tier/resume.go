@@ -188,8 +188,8 @@ func (r *resumption) fail(s *segment, err error) {
 	r.obstacle = fmt.Sprintf("segment %s: %v", m.cfg.Layout.LogKey(&s.Segment), err)
 }
 
-// leadAfter continues the log after a segment. The store does not record the log start offset, so
-// the log starts with the oldest segment unless the replica knows of a later start.
+// leadAfter continues the log after a segment. The log starts with the oldest segment, unless the
+// replica knows of a later start or adopts one.
 func (r *resumption) leadAfter(s *segment, state storage.RemoteState, caveat string) {
 	t, log, all := r.t, r.t.log(), r.finished()
 	state.LogStart, state.End = max(log.LogStartOffset(), all[0].Start), s.End+1
@@ -227,7 +227,7 @@ func epochsOf(segments []*segment) (all []storage.EpochEntry) {
 func (r *resumption) leadWithOwnLog() {
 	log, deleted := r.t.log(), r.t.remote().deletedUpTo
 	if end := log.NextOffset(); end > log.LogStartOffset() || end >= deleted {
-		r.t.replica.Lead()
+		r.end()
 		return
 	}
 	r.t.replica.ResumeAt(deleted)
@@ -236,7 +236,12 @@ func (r *resumption) leadWithOwnLog() {
 
 func (r *resumption) lead(note string) {
 	r.emit(event.RemoteLogResumed, note)
+	r.end()
+}
+
+func (r *resumption) end() {
 	r.t.replica.Lead()
+	r.t.adoptLogStart()
 }
 
 func (r *resumption) emit(kind event.Kind, note string) {

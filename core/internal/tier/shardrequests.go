@@ -2,6 +2,7 @@ package tier
 
 import (
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
@@ -23,6 +24,13 @@ const (
 // write appends records of one topic with acks=all, and calls done when the table has them. After
 // an error they may still be appended.
 func (s *shard) write(records []remotelog.Record, done func(error)) {
+	s.writeWith(nil, records, done)
+}
+
+// writeWith is write for records with more headers.
+func (s *shard) writeWith(
+	headers []record.RecordHeader, records []remotelog.Record, done func(error),
+) {
 	reg, err := s.registration()
 	if err != nil {
 		s.m.env.Loop.Defer(func() { s.onWritten(err, done) })
@@ -35,7 +43,8 @@ func (s *shard) write(records []remotelog.Record, done func(error)) {
 	req := kmsg.NewPtrProduceRequest()
 	req.Acks, req.TimeoutMillis = -1, metadataWriteTimeoutMs
 	t, p := kmsg.NewProduceRequestTopic(), kmsg.NewProduceRequestTopicPartition()
-	p.Partition, p.Records = s.index, encodeEntries(records, imageOffset, s.m.env.Loop.UnixMilli())
+	p.Partition = s.index
+	p.Records = encodeEntries(records, imageOffset, s.m.env.Loop.UnixMilli(), headers...)
 	t.Topic, t.TopicID, t.Partitions = s.m.needs.MetadataTopic, reg.TopicID, append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
 	s.m.needs.Send(reg.Leader, req, func(resp kmsg.Response, err error) {

@@ -17,6 +17,8 @@ type segment struct {
 	remotelog.Segment
 	recordedAt int64 // the offset of its first record in the metadata topic
 
+	deletedBelow int64 // see logStartHeader
+
 	wasFinished bool
 	finishedAt  scheduler.Instant // when this broker read that
 
@@ -104,6 +106,9 @@ func (t *table) apply(e *entry, now scheduler.Instant) {
 	t.isMarked = t.isMarked || e.isMarked
 	r := &e.record.Segment
 	s := t.segments[r.ID]
+	if s != nil {
+		s.deletedBelow = max(s.deletedBelow, e.logStart)
+	}
 	switch {
 	case e.record.Type == remotelog.SegmentRecord && s == nil && r.State == remotelog.CopyStarted:
 		t.add(&segment{Segment: *r, recordedAt: e.offset})

@@ -1,0 +1,51 @@
+package tier
+
+import (
+	"encoding/binary"
+
+	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/internal/format/remotelog"
+)
+
+// DeleteRecords may leave the log start within a remote segment. The leader records that in the
+// metadata topic, so that those records stay deleted after the loss of the last disk. It repeats the
+// segment's COPY_SEGMENT_FINISHED record with a header, which Apache Kafka accepts and ignores.
+//
+// The offset belongs to a segment and not to the partition: after an unclean election, other records
+// may have the deleted offsets.
+
+// recordLogStart runs on a leader. Like a deletion, it takes only what all in-sync replicas have.
+func (t *partition) recordLogStart() {
+	start := t.replica.ReplicatedLogStart()
+	var last *segment
+	for _, s := range t.remote().segments {
+		if s.Start >= start {
+			break
+		}
+		isLeaving := s.doomed || s.End < start && t.m.claims.mayDelete()
+		if s.State == remotelog.CopyFinished && !isLeaving &&
+			sharedEnd(s, t.cachedView.epochs, t.log().LogEndOffset()) >= min(start, s.End+1) &&
+			s.lastEpoch() <= t.role.epoch && (last == nil || s.End >= last.End) {
+			last = s
+		}
+	}
+	if t.isRecordingStart || last == nil || last.deletedBelow >= min(start, last.End+1) {
+		return
+	}
+	t.isRecordingStart = true
+	header := record.RecordHeader{
+		Key:   []byte(logStartHeader),
+		Value: binary.BigEndian.AppendUint64(nil, uint64(min(start, last.End+1))),
+	}
+	records := []remotelog.Record{t.m.update(&last.Segment, remotelog.CopyFinished)}
+	t.m.shardOf(t.id).writeWith([]record.RecordHeader{header}, records, func(error) { t.isRecordingStart = false })
+}
+
+// adoptLogStart moves a resumed leader's log start past the recorded deletions of its own records.
+func (t *partition) adoptLogStart() {
+	v, start := t.currentView(), int64(0)
+	for i := 0; v != nil && i < len(v.spans); i++ {
+		start = max(start, min(v.spans[i].deletedBelow, v.spans[i].end))
+	}
+	t.replica.AdvanceLogStart(min(start, t.log().HighWatermark()))
+}
