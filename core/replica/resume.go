@@ -2,6 +2,7 @@ package replica
 
 import (
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
 )
 
@@ -46,6 +47,18 @@ func (p *Partition) ResumeAfter(s storage.RemoteState, unsaved int64) error {
 func (p *Partition) ResumeAt(offset int64) {
 	p.assert(p.IsResuming() && offset > p.log.NextOffset(), "a replica resumes within its log")
 	_ = p.follow.restart(restart{why: storeExpired, at: logOffset(offset)})
+}
+
+// RepeatMarker ends a producer's open transaction on a leader that has just resumed, as a lost
+// marker had. It ignores min.insync.replicas, because such a leader is alone in the ISR, and the
+// producer's next transaction must not join this one. A log that fails reports that itself.
+func (p *Partition) RepeatMarker(s storage.ProducerState, isCommit bool) {
+	if p.serving(noEpoch) != nil {
+		return
+	}
+	marker := record.Marker{Commit: isCommit, CoordinatorEpoch: max(s.CoordinatorEpoch, 0)}
+	e := ProduceEntry{Batch: record.BuildMarker(s.ProducerID, s.Epoch, marker, p.m.loop.UnixMilli())}
+	_, _ = p.append(&e, nil, func(error) { p.onAppended() })
 }
 
 // Lead makes a resuming replica the leader.

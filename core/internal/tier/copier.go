@@ -331,7 +331,8 @@ func (c *copier) start(done func(error)) {
 		return
 	}
 	r := remotelog.Record{Type: remotelog.SegmentRecord, Segment: a.segment}
-	c.t.m.write(c.t.id, []remotelog.Record{r}, func(err error) {
+	headers := outcomesHeader(c.t.log(), a.segment.End+1)
+	c.t.m.write(c.t.id, headers, []remotelog.Record{r}, func(err error) {
 		a.started = err == nil
 		done(err)
 	})
@@ -343,7 +344,7 @@ func (c *copier) finish() {
 	m, a := c.t.m, c.attempt
 	c.checkUploaded(a)
 	r := m.update(&a.segment, remotelog.CopyFinished)
-	m.write(c.t.id, []remotelog.Record{r}, func(err error) {
+	m.write(c.t.id, nil, []remotelog.Record{r}, func(err error) {
 		if err != nil {
 			c.end(err)
 			return

@@ -20,13 +20,17 @@ const markedHeader = "lockstep.store.marked"
 // logStartHeader has an offset below which the records of a segment are deleted; see logstart.go.
 const logStartHeader = "lockstep.log.start.offset"
 
+// abortedHeader has outcomes.aborted, in the first record of a segment.
+const abortedHeader = "lockstep.aborted.producers"
+
 // entry is a record of the metadata topic.
 type entry struct {
 	offset      int64
 	record      remotelog.Record
 	imageOffset int64 // see imageOffsetHeader; 0: none
 	logStart    int64 // see logStartHeader; 0: none
-	isMarked    bool  // see markedHeader
+	outcomes    outcomes
+	isMarked    bool // see markedHeader
 }
 
 // encodeEntries returns a batch of records. imageOffset is 0 if the topic does not exist.
@@ -96,6 +100,9 @@ func (d *entries) add(offset int64, r *record.Record) {
 		e.isMarked = e.isMarked || string(h.Key) == markedHeader
 		if string(h.Key) == imageOffsetHeader && len(h.Value) == 8 {
 			e.imageOffset = int64(binary.BigEndian.Uint64(h.Value))
+		}
+		if string(h.Key) == abortedHeader {
+			e.outcomes = parseOutcomes(h.Value)
 		}
 		if string(h.Key) == logStartHeader && len(h.Value) == 8 {
 			e.logStart = int64(binary.BigEndian.Uint64(h.Value))

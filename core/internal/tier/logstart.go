@@ -33,12 +33,12 @@ func (t *partition) recordLogStart() {
 		return
 	}
 	t.isRecordingStart = true
-	header := record.RecordHeader{
+	headers := []record.RecordHeader{{
 		Key:   []byte(logStartHeader),
 		Value: binary.BigEndian.AppendUint64(nil, uint64(min(start, last.End+1))),
-	}
+	}}
 	records := []remotelog.Record{t.m.update(&last.Segment, remotelog.CopyFinished)}
-	t.m.shardOf(t.id).writeWith([]record.RecordHeader{header}, records, func(error) { t.isRecordingStart = false })
+	t.m.write(t.id, headers, records, func(error) { t.isRecordingStart = false })
 }
 
 // adoptLogStart moves a resumed leader's log start past the recorded deletions of its own records.

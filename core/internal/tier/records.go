@@ -3,17 +3,21 @@ package tier
 import (
 	"time"
 
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/internal/format/remotelog"
 )
 
 // write appends records of a partition to its shard; see shard.write.
-func (m *Manager) write(p remotelog.Partition, records []remotelog.Record, done func(error)) {
+func (m *Manager) write(
+	p remotelog.Partition, headers []record.RecordHeader, records []remotelog.Record,
+	done func(error),
+) {
 	s := m.shardOf(p)
 	if s == nil {
 		m.env.Loop.Defer(func() { done(errNoTopic) })
 		return
 	}
-	s.write(records, done)
+	s.write(headers, records, done)
 }
 
 // update returns the record that moves a segment to a state.

@@ -72,7 +72,7 @@ func (r *removal) write(records []remotelog.Record, done func(error)) {
 		done(nil)
 		return
 	}
-	r.shard.write(records, done)
+	r.shard.write(nil, records, done)
 }
 
 func (r *removal) start(done func(error)) {

@@ -165,13 +165,47 @@ func TestLeaderThatCannotLoadTheLastCheckpointTakesItsEpochsFromTheSegments(t *t
 	}
 }
 
-func TestResumedLeaderReportsATransactionThatLostItsMarker(t *testing.T) {
+// Producer 7 aborts a transaction within the segment. All three have one open at its end.
+func TestResumedLeaderRepeatsTheMarkersThatWereNotCopied(t *testing.T) {
+	r := newRig(t)
+	send := func(id int64, sequence int32) {
+		o := record.BatchOptions{ProducerID: id, BaseSequence: sequence, Transactional: true}
+		r.append(r.batch(o, batchSize))
+	}
+	end := func(id int64, isCommit bool) {
+		r.append(record.BuildMarker(id, 0, record.Marker{Commit: isCommit}, r.Loop.UnixMilli()))
+	}
+	send(7, 0)
+	end(7, false)
+	send(7, 1)
+	send(8, 0)
+	send(9, 0)
+	r.produce(6)
+	end(7, true)
+	end(8, false)
+	end(9, true)
+	send(9, 1)
+	end(9, false)
+	r.settle()
+	r.restart("t-0")
+	r.expectLeads(0, 13)
+	aborted := r.log().AbortedTxns(0, 13)
+	if r.log().LastStableOffset() != 13 || len(aborted) != 1 || aborted[0].FirstOffset != 3 {
+		t.Errorf("stable up to %d, aborted %v", r.log().LastStableOffset(), aborted)
+	}
+}
+
+func TestResumedLeaderReportsATransactionWithAnUnknownOutcome(t *testing.T) {
 	r := newRig(t)
 	r.append(r.batch(record.BatchOptions{ProducerID: 7, Transactional: true}, batchSize))
 	r.produce(10)
 	r.append(record.BuildMarker(7, 0, record.Marker{Commit: true}, r.Loop.UnixMilli()))
 	r.settle()
+	down := r.bucket.Inject(simstore.Fault{Kind: simstore.Reject})
 	r.restart("t-0")
+	r.partition().remote().segments[0].outcomes = outcomes{} // as in a copy of Apache Kafka
+	down.Heal()
+	r.settle()
 	r.expectLeads(0, 10)
 	r.expectEvents(event.RemoteLogResumed, 1, "the transaction at offset 0 has lost its marker")
 }

@@ -202,7 +202,7 @@ func (r *resumption) leadAfter(s *segment, state storage.RemoteState, caveat str
 		r.fail(s, err)
 		return
 	}
-	if open := log.LastStableOffset(); open < state.End {
+	if open := log.LastStableOffset(); open < state.End && !s.outcomes.areKnown {
 		caveat += fmt.Sprintf("; the transaction at offset %d has lost its marker and blocks "+
 			"read_committed consumers: abort it with kafka-transactions.sh", open)
 	}
@@ -242,6 +242,7 @@ func (r *resumption) lead(note string) {
 func (r *resumption) end() {
 	r.t.replica.Lead()
 	r.t.adoptLogStart()
+	r.t.repeatMarkers()
 }
 
 func (r *resumption) emit(kind event.Kind, note string) {

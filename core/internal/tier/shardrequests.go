@@ -23,14 +23,7 @@ const (
 
 // write appends records of one topic with acks=all, and calls done when the table has them. After
 // an error they may still be appended.
-func (s *shard) write(records []remotelog.Record, done func(error)) {
-	s.writeWith(nil, records, done)
-}
-
-// writeWith is write for records with more headers.
-func (s *shard) writeWith(
-	headers []record.RecordHeader, records []remotelog.Record, done func(error),
-) {
+func (s *shard) write(headers []record.RecordHeader, records []remotelog.Record, done func(error)) {
 	reg, err := s.registration()
 	if err != nil {
 		s.m.env.Loop.Defer(func() { s.onWritten(err, done) })

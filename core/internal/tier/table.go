@@ -17,6 +17,7 @@ type segment struct {
 	remotelog.Segment
 	recordedAt int64 // the offset of its first record in the metadata topic
 
+	outcomes     outcomes
 	deletedBelow int64 // see logStartHeader
 
 	wasFinished bool
@@ -111,7 +112,7 @@ func (t *table) apply(e *entry, now scheduler.Instant) {
 	}
 	switch {
 	case e.record.Type == remotelog.SegmentRecord && s == nil && r.State == remotelog.CopyStarted:
-		t.add(&segment{Segment: *r, recordedAt: e.offset})
+		t.add(&segment{Segment: *r, recordedAt: e.offset, outcomes: e.outcomes})
 	case e.record.Type == remotelog.UpdateRecord && s != nil && isLegal(s.State, r.State):
 		t.update(s, r, now)
 	default:

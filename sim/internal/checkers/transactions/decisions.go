@@ -77,8 +77,7 @@ func (c *Checker) checkDecided(p *logmodel.Partition, end logmodel.TxnEnd) {
 	if c.Decisions.Latest == nil {
 		return
 	}
-	decided := slices.Contains(c.Decisions.Ends[c.IDs[marker.Producer]],
-		logmodel.DecidedEnd{Epoch: marker.ProducerEpoch, Outcome: marker.Marker})
+	decided := c.isDecided(marker) || c.repeatsLostMarker(p, end)
 	check := c.ledger.Compare(judge.I9)
 	if !decided && !check.Waives(judge.DecisionsLost, c.HasLostEpoch(marker)) {
 		check.Fail("P6", c.Did(p.Registration.Leader, "took it"),
@@ -86,4 +85,21 @@ func (c *Checker) checkDecided(p *logmodel.Partition, end logmodel.TxnEnd) {
 				"coordinator has not decided",
 			logmodel.RecordName(p.ID, marker.Base), marker.ProducerEpoch)
 	}
+}
+
+func (c *Checker) isDecided(marker *logmodel.Batch) bool {
+	return slices.Contains(c.Decisions.Ends[c.IDs[marker.Producer]],
+		logmodel.DecidedEnd{Epoch: marker.ProducerEpoch, Outcome: marker.Marker})
+}
+
+// repeatsLostMarker reports whether an earlier leader of a tiered log had ended the transaction in
+// the same way. The repetition has the transaction's epoch, which the lost marker may have bumped.
+func (c *Checker) repeatsLostMarker(p *logmodel.Partition, end logmodel.TxnEnd) bool {
+	marker := &p.Batches[end.Marker]
+	for id := end.Batches[len(end.Batches)-1]; p.Tier != nil && id < end.Marker; id++ {
+		if b := &p.Batches[id]; b.Producer == marker.Producer && b.Marker != logmodel.Open {
+			return b.Marker == marker.Marker && b.Epoch < marker.Epoch && c.isDecided(b)
+		}
+	}
+	return false
 }
