@@ -79,7 +79,7 @@ func New(s Setting) *Chaos {
 		IsHealed: func() bool { return c.Healing },
 	}
 	if c.end == nil {
-		c.end = func(s *Strike, d time.Duration) { c.world.After(d, func() { c.End(s) }) }
+		c.end = func(s *Strike, d time.Duration) { c.world.After(d, func() { c.onTimeUp(s) }) }
 	}
 	c.messages.onSent = s.Sent
 	c.intercept()
@@ -199,6 +199,13 @@ func (c *Chaos) Begin(f *schedule.Fault, target string) *Strike {
 	}
 	c.goOn(f)
 	return s
+}
+
+// onTimeUp ends a fault, unless its request still awaits a response.
+func (c *Chaos) onTimeUp(s *Strike) {
+	if s.isTimeUp = true; !s.awaitsResponse {
+		c.End(s)
+	}
 }
 
 // End undoes a fault, once.

@@ -38,6 +38,8 @@ type Strike struct {
 	EndedAt scheduler.Instant
 	// Held is a fault that had already what this one was to strike; nil: none. So this one changed nothing.
 	Held *Strike
+
+	isTimeUp, awaitsResponse bool // see onTimeUp
 	// Refused: the run's promises, or its quorum, would not have survived this fault.
 	Refused bool
 	Files   []File           // of the node of a DamagedFile, before the damage

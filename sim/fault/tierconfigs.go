@@ -58,7 +58,8 @@ func (c *Chaos) topicConfig(topic, key string) string {
 }
 
 // alterTiered changes configs of a tiered topic, and restores them at the end. It restores them
-// only after the first response: both requests could take effect in either order.
+// only after the first response: both requests could take effect in either order. The fault
+// lasts until that response, because a short one would else give up its request.
 func (c *Chaos) alterTiered(s *Strike, topic string, configs [][2]string) {
 	if !c.cluster.NewestImage().IsTiered(topic) || !c.claim(s, "tiering of "+topic) {
 		return
@@ -75,6 +76,11 @@ func (c *Chaos) alterTiered(s *Strike, topic string, configs [][2]string) {
 		}
 	}
 	req, code := client.ConfigsRequest(topic, configs)
-	c.wish(s, client.Wish{Req: req, Code: code, Done: func(bool) { restore() }})
-	s.undo = restore
+	s.undo, s.awaitsResponse = restore, true
+	c.wish(s, client.Wish{Req: req, Code: code, Done: func(bool) {
+		restore()
+		if s.awaitsResponse = false; s.isTimeUp {
+			c.End(s)
+		}
+	}})
 }

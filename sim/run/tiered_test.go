@@ -103,3 +103,11 @@ func TestMostTieredSeedsUseBothTiers(t *testing.T) {
 		}
 	}
 }
+
+func TestShortDisablingOfTieringLastsUntilItsResponse(t *testing.T) {
+	r := Run(lightTiered(t, "fault label=a kind=disable-tiering at=3s for=1ms target=leader:t0/0"),
+		RunOptions{})
+	if r.Verdict() != Passed || r.Stats.Effective[schedule.DisableTiering] != 1 {
+		t.Errorf("%s: %s", r.Verdict(), r.Reason())
+	}
+}
