@@ -8,11 +8,11 @@ import (
 )
 
 // DeleteRecords may leave the log start within a remote segment. The leader records that in the
-// metadata topic, so that those records stay deleted after the loss of the last disk. It repeats the
-// segment's COPY_SEGMENT_FINISHED record with a header, which Apache Kafka accepts and ignores.
+// metadata topic, so that those records stay deleted after the loss of the last disk. It repeats
+// the segment's COPY_SEGMENT_FINISHED record with a header, which Apache Kafka accepts and ignores.
 //
-// The offset belongs to a segment and not to the partition: after an unclean election, other records
-// may have the deleted offsets.
+// The offset belongs to a segment and not to the partition: after an unclean election, other
+// records may have the deleted offsets.
 
 // recordLogStart runs on a leader. Like a deletion, it takes only what all in-sync replicas have.
 func (t *partition) recordLogStart() {
