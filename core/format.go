@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/async"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
@@ -47,7 +49,7 @@ func (b *Broker) openLogDirs(done func(error)) {
 
 // readDirectory finds out what is in a log directory. One that cannot be read is offline, unless it has the metadata log.
 func (b *Broker) readDirectory(d *storage.LogDir, found *Directory, next func(error)) {
-	storage.ReadMetaProperties(d.Disk(), func(m storage.MetaProperties, err error) {
+	b.readIdentity(d, func(m storage.MetaProperties, err error) {
 		switch {
 		case err == nil:
 			found.Meta = m
@@ -69,6 +71,45 @@ func (b *Broker) readDirectory(d *storage.LogDir, found *Directory, next func(er
 				err = nil // the storage manager reads this directory next, and takes it offline
 			}
 			next(err)
+		})
+	})
+}
+
+// readIdentity reads a directory's meta.properties. Next to the metadata log, it writes a lost,
+// corrupt or unreadable one again from this node's saved identity. A valid file always wins,
+// because the operator may have changed it.
+func (b *Broker) readIdentity(d *storage.LogDir, done func(storage.MetaProperties, error)) {
+	storage.ReadMetaProperties(d.Disk(), func(m storage.MetaProperties, cause error) {
+		isLost := errors.Is(cause, disk.ErrNotExist) || errors.Is(cause, storage.ErrCorrupt) ||
+			errors.Is(cause, disk.ErrIO)
+		if !isLost || !d.Metadata {
+			done(m, cause)
+			return
+		}
+		readSavedIdentity(d.Disk(), b.cfg.NodeID, func(saved storage.MetaProperties, ok bool) {
+			if !ok {
+				done(m, cause)
+				return
+			}
+			b.env.Event.Emit(&event.Event{
+				Kind: event.FileCorrupt, Partition: event.MetadataPartition, Peer: -1, Epoch: -1,
+				Offset: -1, Note: fmt.Sprintf("meta.properties in %s: %v", d.Path, cause),
+			})
+			storage.WriteMetaProperties(d.Disk(), saved, func(err error) { done(saved, err) })
+		})
+	})
+}
+
+// readSavedIdentity finds none without the metadata log: a voter must not keep its directory id
+// after it has lost its records.
+func readSavedIdentity(d disk.Disk, node int32, done func(m storage.MetaProperties, ok bool)) {
+	raft.HasLog(d, func(hasLog bool, err error) {
+		if !hasLog || err != nil {
+			done(storage.MetaProperties{}, false)
+			return
+		}
+		storage.ReadFile(d, raft.CommittedFile, func(content []byte, _ error) {
+			done(raft.SavedIdentity(content, node))
 		})
 	})
 }
@@ -167,7 +208,7 @@ func Format(e *env.Env, cfg *config.Config, f Formatting, done func(storage.Meta
 		}
 	}
 	w.found = make([]storage.MetaProperties, len(w.disks))
-	async.InOrder([]func(func(error)){w.read, w.write}, func(err error) { done(w.found[0], err) })
+	async.InOrder([]func(func(error)){w.restore, w.read, w.write}, func(err error) { done(w.found[0], err) })
 }
 
 // formatter is a Format under way.
@@ -177,6 +218,27 @@ type formatter struct {
 	f     Formatting
 	disks []disk.Disk              // that of the metadata log first
 	found []storage.MetaProperties // empty: not formatted
+}
+
+// restore writes a lost meta.properties again, so that a dynamic voter keeps its vote. It does not
+// if the operator names other ids.
+func (w *formatter) restore(done func(error)) {
+	d := w.disks[0]
+	storage.ReadMetaProperties(d, func(_ storage.MetaProperties, err error) {
+		if !errors.Is(err, disk.ErrNotExist) {
+			done(nil)
+			return
+		}
+		readSavedIdentity(d, w.cfg.NodeID, func(saved storage.MetaProperties, ok bool) {
+			isSame := cmp.Or(w.f.ClusterID, saved.ClusterID) == saved.ClusterID &&
+				cmp.Or(w.f.DirectoryID, saved.DirectoryID) == saved.DirectoryID
+			if !ok || !isSame {
+				done(nil)
+				return
+			}
+			storage.WriteMetaProperties(d, saved, done)
+		})
+	})
 }
 
 // read finds out which directories are formatted, and of which cluster.

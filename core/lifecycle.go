@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/internal/loginfo"
@@ -182,7 +183,8 @@ func (l *lifecycle) registration() *kmsg.BrokerRegistrationRequest {
 		listener.Name, listener.Host, listener.Port = at.Name, at.Host, uint16(at.Port)
 		req.Listeners = append(req.Listeners, listener)
 	}
-	req.Features = b.supportedFeatures()
+	req.Features = append(b.supportedFeatures(),
+		kmsg.BrokerRegistrationRequestFeature{Name: controller.PromptRecovery})
 	return req
 }
 
@@ -197,9 +199,6 @@ func (l *lifecycle) heartbeat() {
 		req.CordonedLogDirs = l.broker.closedDirs() // no new replicas there (KIP-1066)
 	}
 	loginfo.SetReports(req, l.broker.logReports(l.queries))
-	if len(l.queries) > 0 {
-		loginfo.SetPrompt(req)
-	}
 	state, operation := l.broker.reportedDisk()
 	handover.SetDisk(req, state, operation)
 	handover.SetStalledLinks(req, l.broker.stalledLinks())

@@ -26,7 +26,7 @@ import (
 
 func (b *Broker) raftConfig() raft.Config {
 	log := storage.DefaultLogConfig()
-	log.SegmentBytes = b.cfg.MetadataSegment
+	log.SegmentBytes, log.TruncatedMaxBytes = b.cfg.MetadataSegment, b.cfg.TruncatedMaxBytes()
 	view := &uncommittedView{}
 	var clocks raft.Clocks
 	if b.clock != nil {
@@ -41,6 +41,7 @@ func (b *Broker) raftConfig() raft.Config {
 		Bootstrap:          b.bootstrapServers(),
 		CanBecomeVoter:     b.cfg.Controller,
 		MayRejoin:          func(all int64) bool { return b.mayRejoin(view, all) },
+		IsOwnDirectory:     b.ownsMetadataDir,
 		AutoJoin:           b.cfg.AutoJoin,
 		Endpoints:          Endpoints(b.cfg.ControllerEndpoints),
 		ListenerName:       b.cfg.ControllerListenerNames[0],

@@ -36,28 +36,34 @@
 //
 // The CRC covers neither offsets nor leader epochs, and SegmentCheck cannot always make up for it:
 //
-//   - Recovery misses a wrong epoch in the last batch, an epoch that equals a neighbour's, and a
-//     wrong offset in a last batch of version 0 or 1. A raised epoch stays unnoticed only if a
-//     leader has used it, and either a later epoch has begun or the batch was not committed.
-//   - It misses a wrong offset in the last batch of a compacted log, if the broker crashed before
-//     it checkpointed that batch's high watermark. It may then also take a gap for a flipped bit,
-//     if the log has no manifest or a checkpoint shows the end that it would have without the gap.
-//   - Recovery and verified reads can miss wrong offsets in two batches in a row.
+//   - After a crash, no file may confirm the offset or the epoch of a batch in the last segment. A
+//     follower outside the ISR compares that batch with its leader's (unconfirmed.go). A replica
+//     that leads, or restarts again before that, keeps it. So does one whose last batch has got its
+//     predecessor's epoch before the checkpoint had the right one.
+//   - Recovery may take a gap before the last batch for a flipped bit, and cut it, if the log has
+//     no manifest or a checkpoint shows the end that it would have without the gap.
+//   - Reads miss wrong offsets in two batches in a row, an offset that stays within a gap, and a
+//     stale closed segment with the same size and first batch. The next scrub finds them
+//     (batchsum.go), unless a compaction comes first. It takes a batch as it first finds it if
+//     Apache Kafka or an older release wrote it, or if a restart or a truncation followed while its
+//     segment was active.
 //   - In a compacted topic, and in a compressed batch of version 0 or 1, a wrong offset next to a
 //     corrupt batch counts as a gap until the repair compares it with the other replicas. The
 //     repair omits the records of that gap if no replica serves any during the comparison, or if
 //     a replica has an equal batch at the wrong offset. If the only replica that answers has such
-//     a batch at a wrong offset within a gap, the repair adopts that offset.
+//     a batch at a wrong offset within a gap, the repair adopts that offset. To fetch the whole
+//     segment instead would be worse: a replica that is compacted differently can bring back a
+//     deleted key, or lack a tombstone that this log still needs.
 //   - If a replica has records in such a gap and none confirms the batch's offset, the batch joins
 //     the corrupt range although it may be valid. Two replicas then block each other's repair if
 //     the other one needs that range. Serving the batch instead could spread a wrong offset.
-//   - A repair can miss a wrong offset in a batch that lies between two corrupt batches.
+//   - A repair keeps a batch between two corrupt ones unconfirmed if no other replica has it.
 //   - In a topic that is no longer compacted, a gap can add up to three valid batches to a corrupt
 //     range.
 //   - A new epoch reaches leader-epoch-checkpoint seconds after its first batch. After a crash in
 //     that time, recovery cuts the log at a corrupt range next to that batch.
 //   - lockstepd verify finds a raised epoch in a log's last batch only after a clean shutdown.
-//   - A stale closed segment with the same size and the same CRC of its first batch goes unnoticed.
+//     Otherwise the batch may be the first of a new epoch, and only another replica can tell.
 //   - A follower accepts a wrong offset in a response's only batch, so leaders validate what they
 //     read from disk for it. Apache Kafka's leaders and older releases do not.
 //

@@ -173,6 +173,7 @@ func (r *logReader) readManifest(next func(error)) {
 		}
 		w.stored, w.isLost, w.hasGap, l.removals.offset = m, false, m.hasGap, m.removable
 		r.found.Listing, r.found.WasMixed = m.listing(), m.flags&isMixed != 0
+		r.found.HasGap = m.hasGap
 		if n := len(m.segments); n > 0 {
 			r.found.Manifest = epochsToPlan(m.epochs)
 			r.found.ManifestEnd = recovery.Offset(m.segments[n-1].base)
@@ -275,6 +276,10 @@ func (r *logReader) addSegment(g *segment, f disk.File, size int64) {
 	g.file, g.size, g.named = f, size, true // the opener's settle sees to the name
 	l.segments.tree.ReplaceOrInsert(g)
 	d := l.manifest.stored.find(g.base)
+	if d != nil && d.size == unsettled && isMissing && g != r.all[len(r.all)-1] {
+		// A roll has closed it. As an empty segment it would pass for a gap of compaction.
+		d = &description{g.base, record.HeaderSize, d.sums, g.createdMs, g.base}
+	}
 	if d != nil {
 		g.sums, g.isDescribed = d.sums, d.size != unsettled
 		hasOtherSize := g.isDescribed && d.size != size

@@ -1,10 +1,12 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"math"
 
 	"github.com/lockstep/lockstep/core/internal/recovery"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -28,7 +30,7 @@ func (r *logReader) readTail(next func(error)) {
 			tail.IsValid = false
 			return false
 		}
-		tail.FollowsGap = recovery.Offset(s.From) > tail.End && !s.Header.IsLegacy()
+		tail.FollowsGap = recovery.Offset(s.From) > tail.End
 		tail.End = recovery.Offset(s.To)
 		l.recent.pushRecovered(s, g)
 		g.addSpan(s, l.config.IndexIntervalBytes)
@@ -38,7 +40,7 @@ func (r *logReader) readTail(next func(error)) {
 		func(next func(error)) { r.readLastIndexes(last, tail, next) },
 		func(next func(error)) { r.readTxnIndex(last, next) },
 		func(next func(error)) {
-			g.size, g.since = g.index.lastPosition(), 0
+			g.size, g.since, g.sums.batches = g.index.lastPosition(), 0, batchSum{}
 			o := r.walkOptions(g, size)
 			o.pos, o.CompactedBelow = g.size, math.MaxInt64
 			inline := l.env.Buggify.Threshold("storage/inline-tail-bytes", inlineTailBytes)
@@ -93,6 +95,7 @@ func (r *logReader) walkOptions(g *segment, size int64) WalkOptions {
 type walkedSegment struct {
 	whole   prefix
 	invalid map[int]*invalidRun // by the index of the run
+	edges   []record.Header     // see noteEdge
 }
 
 type invalidRun struct {
@@ -122,12 +125,13 @@ func (r *logReader) walkSegments(next func(error)) {
 	}, next)
 }
 
+// walkSegment takes all of a closed segment for corrupt if it contradicts the manifest's sum. The
+// log would otherwise adopt a wrong epoch from it, and then no replica's copy would fit.
 func (r *logReader) walkSegment(i int, done func(error)) {
-	l, g, found := r.log, r.all[i], &r.found.Segments[i]
-	w := &walkedSegment{invalid: map[int]*invalidRun{}}
-	w.whole = prefix{*newSegment(g.base, g.createdMs), recent{all: l.recent.all}}
-	r.walks[i], r.rules.epoch = w, r.scope.EpochBefore(&r.found, i, r.rules.epoch)
-	o := r.walkOptions(g, int64(found.Size))
+	g, found := r.all[i], &r.found.Segments[i]
+	r.beginWalk(i)
+	r.rules.epoch = r.scope.EpochBefore(&r.found, i, r.rules.epoch)
+	o, rules, sum := r.walkOptions(g, int64(found.Size)), r.rules, newSumCheck(g, int64(found.Size))
 	o.recovery = &r.rules
 	var failure error
 	r.walk(g, o, func(s *Span) bool {
@@ -135,21 +139,39 @@ func (r *logReader) walkSegment(i int, done func(error)) {
 			failure = s.Problem // a cut would be final, and the error may not be
 			return false
 		}
-		if s.Kind == SpanValid {
-			w.whole.recent.pushRecovered(s, g)
-		} else {
-			w.invalid[len(found.Runs)] = &invalidRun{*s, w.whole}
-			w.whole.recent = recent{all: l.recent.all} // it must be dense
-		}
-		w.whole.seg.addSpan(s, l.config.IndexIntervalBytes)
-		found.Runs = addRun(found.Runs, s)
+		sum.addValid(*s)
+		r.takeSpan(i, s)
 		return true
 	}, func(err error) {
-		if err == nil {
-			err = failure
+		if g.isDescribed && sum.differs() {
+			r.rules = rules
+			r.beginWalk(i)
+			r.takeSpan(i, &Span{
+				Kind: SpanCorrupt, End: o.Size, From: o.Base, To: o.End, Problem: errOtherBatches,
+			})
 		}
-		done(err)
+		done(cmp.Or(err, failure))
 	})
+}
+
+func (r *logReader) beginWalk(i int) {
+	g := r.all[i]
+	whole := prefix{*newSegment(g.base, g.createdMs), recent{all: r.log.recent.all}}
+	r.walks[i] = &walkedSegment{whole: whole, invalid: map[int]*invalidRun{}}
+	r.found.Segments[i].Runs = nil
+}
+
+func (r *logReader) takeSpan(i int, s *Span) {
+	l, w, found := r.log, r.walks[i], &r.found.Segments[i]
+	runs := len(found.Runs)
+	if found.Runs = addRun(found.Runs, s); s.Kind == SpanValid {
+		w.whole.recent.pushRecovered(s, r.all[i])
+		w.noteEdge(&s.Header, len(found.Runs) > runs)
+	} else {
+		w.invalid[runs] = &invalidRun{*s, w.whole}
+		w.whole.recent = recent{all: l.recent.all} // it must be dense
+	}
+	w.whole.seg.addSpan(s, l.config.IndexIntervalBytes)
 }
 
 // addRun appends the next span of a file to its runs.
@@ -171,6 +193,7 @@ func addRun(all []recovery.Run, s *Span) []recovery.Run {
 		})
 	}
 	run := &all[len(all)-1]
+	run.LastBase, run.BeforeLast, run.EndsLegacy = recovery.Offset(s.From), run.To, h.IsLegacy()
 	run.End, run.To = recovery.Position(s.End), recovery.Offset(s.To)
 	if s.Kind == SpanValid && h.IsLegacy() { // a compressed message set does not state its count
 		run.Records += int64(run.To - before)

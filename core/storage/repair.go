@@ -36,6 +36,7 @@ type repair struct {
 
 	omitted []OffsetRange // the parts of the ranges that were below the log start
 	txns    writtenTxns
+	sum     sumCheck // of the new batches, with the old segment's
 }
 
 // Repair repairs each segment that has corrupt ranges, as far as it can. done gets the number of
@@ -46,7 +47,7 @@ func (l *Log) Repair(source RepairSource, done func(repaired int, err error)) {
 	var failed error
 	repaired := 0
 	sequence(len(all), func(i int, next func(error)) {
-		startRepair(l, all[i], source, func(err error) {
+		startRepair(l, all[i], source, true, func(err error) {
 			if failed = cmp.Or(failed, err); err == nil {
 				repaired += len(all[i].corrupt)
 			}
@@ -55,20 +56,42 @@ func (l *Log) Repair(source RepairSource, done func(repaired int, err error)) {
 	}, func(error) { done(repaired, failed) })
 }
 
-func startRepair(l *Log, g *segment, source RepairSource, done func(error)) {
+func startRepair(l *Log, g *segment, source RepairSource, mayJoin bool, done func(error)) {
 	if g.removed || len(g.corrupt) == 0 || !l.isSteady() || l.isFull() || l.IsRewriting() {
 		done(errAbandoned)
 		return
 	}
 	r := newRepair(l, g, source)
+	isJoined := mayJoin && r.joinRanges()
 	r.run(func(err error) {
-		if r.isWidened && errors.Is(err, ErrNoGoodCopy) {
-			g.postponements++
-			startRepair(l, g, source, done)
+		if !errors.Is(err, ErrNoGoodCopy) || !r.isWidened && !isJoined {
+			done(err)
 			return
 		}
-		done(err)
+		if r.isWidened {
+			g.postponements++
+		}
+		startRepair(l, g, source, r.isWidened && mayJoin, done)
 	})
+}
+
+// joinRanges makes one range of two that have a single batch between them, because no neighbour
+// confirms that batch's offset. It reports whether there were any. If no replica has the batch, the
+// next attempt keeps it: they may need it for their own repair.
+func (r *repair) joinRanges() bool {
+	var joined []corruptRange
+	for _, bad := range r.ranges {
+		if n := len(joined); n > 0 && bad.followsLone {
+			last := &joined[n-1]
+			last.to, last.end = bad.to, bad.end
+			last.neighbours = slices.Concat(last.neighbours, bad.neighbours)
+		} else {
+			joined = append(joined, bad)
+		}
+	}
+	isJoined := len(joined) < len(r.ranges)
+	r.ranges = joined
+	return isJoined
 }
 
 // newRepair begins a rewrite. A segment without corrupt ranges needs no source.
@@ -76,13 +99,14 @@ func newRepair(l *Log, g *segment, source RepairSource) *repair {
 	r := &repair{source: source, seg: g, ranges: slices.Clone(g.corrupt)}
 	r.replacement = newReplacement(beginRewrite(l), []*segment{g})
 	r.onAdopted, r.saveOld = r.onRepaired, r.keepCorrupt
+	r.isOldLost = len(r.ranges) == 0 || g.repairsWhole || g.certain() == 0
 	return r
 }
 
 func (r *repair) run(done func(error)) {
 	steps(func(err error) { r.cleanUp(err, func(err error) { r.conclude(err); done(err) }) },
-		r.findCopies, r.closeSegment, r.widen, r.create, r.write, r.persist, r.saveLogStart,
-		r.swap)
+		r.findCopies, r.closeSegment, r.widen, r.create, r.write, r.compareSum, r.persist,
+		r.saveLogStart, r.swap)
 }
 
 func (r *repair) conclude(err error) {
@@ -154,6 +178,7 @@ func (r *repair) widen(done func(error)) {
 // write writes the valid batches of the segment and the copies of the others, in order.
 func (r *repair) write(done func(error)) {
 	pos, offset := int64(0), r.seg.base
+	r.sum = newSumCheck(r.seg, r.seg.size)
 	sequence(len(r.ranges), func(i int, next func(error)) {
 		bad := r.ranges[i]
 		steps(func(err error) { pos, offset = bad.end, bad.to; next(err) },
@@ -171,6 +196,17 @@ func (r *repair) write(done func(error)) {
 			done(err)
 		})
 	})
+}
+
+// compareSum has the next attempt replace all batches if those that seemed valid were not. The new
+// segment's sum would confirm them. A copy that is compacted differently has another size.
+func (r *repair) compareSum(done func(error)) {
+	if g := r.seg; r.sum.differs() && len(r.ranges) > 0 && !g.repairsWhole && g.certain() > 0 {
+		g.repairsWhole, g.postponements = true, 0
+		done(errAbandoned)
+		return
+	}
+	done(nil)
 }
 
 // omits reports whether the new segment lacks a transaction's marker because it was deleted.
@@ -245,7 +281,7 @@ func (r *repair) copyFetched(rest corruptRange, done func(error)) {
 // Counter-example without it: a flipped bit raises offset 16 to 17, so the range has both batches.
 // The only follower has 16, and cannot fetch 17 until the repair is over.
 func (r *repair) copyOwnRest(rest corruptRange, missing error, done func(error)) {
-	if r.seg.removed || r.seg.file == nil || rest.pos >= rest.end {
+	if r.seg.removed || r.seg.file == nil || rest.pos >= rest.end || rest.why == errOtherBatches {
 		done(missing)
 		return
 	}
@@ -301,7 +337,9 @@ func (r *repair) append(batches []byte, done func(error)) {
 	pos := r.made.size
 	for rest := batches; len(rest) > 0; {
 		b, after, _ := record.Parse(rest)
-		r.made.add(b.LastOffset(), b.MaxTimestamp(), int64(len(b)), b.CRC(), r.log.config.IndexIntervalBytes)
+		r.made.add(b, r.log.config.IndexIntervalBytes)
+		h := b.Header()
+		r.sum.add(&h)
 		r.txns.add(b)
 		rest = after
 	}

@@ -34,8 +34,8 @@ type Broker struct {
 	Image    *metadata.Image
 	Replicas *replica.Manager
 	Events   []event.Event
-	// BarrierErr fails the requests for barriers.
-	BarrierErr error
+	// OnBarrier takes the place of the controller for a request without topics, unless it is nil.
+	OnBarrier func(done func(*kmsg.AlterPartitionResponse, error))
 }
 
 // New returns a broker whose logs are not open yet.
@@ -72,8 +72,10 @@ func (b *Broker) Open(cfg replica.Config) {
 func (b *Broker) alterPartition(
 	req *kmsg.AlterPartitionRequest, done func(*kmsg.AlterPartitionResponse, error),
 ) {
-	if len(req.Topics) == 0 {
-		b.Env.Loop.Defer(func() { done(kmsg.NewPtrAlterPartitionResponse(), b.BarrierErr) })
+	if len(req.Topics) == 0 && b.OnBarrier != nil {
+		b.OnBarrier(done)
+	} else if len(req.Topics) == 0 {
+		b.Env.Loop.Defer(func() { done(kmsg.NewPtrAlterPartitionResponse(), nil) })
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/lockstep/lockstep/internal/format/remotelog"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func TestClosedSegmentsAreCopiedOnceAndThenLeaveTheDisk(t *testing.T) {
@@ -482,7 +483,9 @@ func TestRunningBrokerDoesNotMarkAnEmptyMountPoint(t *testing.T) {
 func TestCopiedSegmentLeavesTheDiskOnlyAfterABarrier(t *testing.T) {
 	for _, isDisabled := range []bool{false, true} {
 		r := filled(t, 1, func(r *rig) { r.coordinates = true })
-		r.BarrierErr = kerr.NotController
+		r.OnBarrier = func(done func(*kmsg.AlterPartitionResponse, error)) {
+			r.Loop.Defer(func() { done(nil, kerr.NotController) })
+		}
 		r.produce(10)
 		r.settle()
 		r.expect(0, 10, 0, 10)
@@ -490,7 +493,7 @@ func TestCopiedSegmentLeavesTheDiskOnlyAfterABarrier(t *testing.T) {
 			r.logConfig.Tiered = false
 			r.reconfigure()
 		}
-		r.BarrierErr = nil
+		r.OnBarrier = nil
 		if r.settle(); isDisabled {
 			r.expect(10, 10, 0, 10)
 		} else {
