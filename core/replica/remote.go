@@ -41,6 +41,10 @@ type RemoteRecords struct {
 // the middle of the change and must not change the partition before the turn ends.
 func (m *Manager) OnPartitionChange(f func(*Partition)) { m.onPartitionChange = f }
 
+// AwaitMetadata calls done with true when the broker has applied all metadata that is committed
+// now, or if the controller has no barriers. It may call done before it returns.
+func (m *Manager) AwaitMetadata(done func(bool)) { m.settings.Confirm(done) }
+
 func (p *Partition) tellChanged() {
 	if p.m.onPartitionChange != nil {
 		p.m.onPartitionChange(p)

@@ -17,6 +17,9 @@ type segment struct {
 	remotelog.Segment
 	recordedAt int64 // the offset of its first record in the metadata topic
 
+	outcomes     outcomes
+	deletedBelow int64 // see logStartHeader
+
 	wasFinished bool
 	finishedAt  scheduler.Instant // when this broker read that
 
@@ -104,9 +107,12 @@ func (t *table) apply(e *entry, now scheduler.Instant) {
 	t.isMarked = t.isMarked || e.isMarked
 	r := &e.record.Segment
 	s := t.segments[r.ID]
+	if s != nil {
+		s.deletedBelow = max(s.deletedBelow, e.logStart)
+	}
 	switch {
 	case e.record.Type == remotelog.SegmentRecord && s == nil && r.State == remotelog.CopyStarted:
-		t.add(&segment{Segment: *r, recordedAt: e.offset})
+		t.add(&segment{Segment: *r, recordedAt: e.offset, outcomes: e.outcomes})
 	case e.record.Type == remotelog.UpdateRecord && s != nil && isLegal(s.State, r.State):
 		t.update(s, r, now)
 	default:
