@@ -67,6 +67,9 @@ func (r *logReader) compareClosedSums(g *segment, tail *recovery.Tail) {
 	sums, isKnown := l.home.closedSums[l.partition]
 	if tail.HasChanged = isKnown && sums>>32 != l.activeSum(g, g.size); !tail.HasChanged {
 		l.snapshots.last = snapshotSum{int64(tail.End), uint32(sums)}
+		if isKnown {
+			r.closedSize = g.size
+		}
 		return
 	}
 	l.reportFile(l.pathOf(g.base, logSuffix), errNotAsClosed)

@@ -1,8 +1,9 @@
 package storage
 
 import (
-	"errors"
 	"fmt"
+	"hash/crc32"
+	"math/bits"
 
 	"github.com/lockstep/lockstep/core/record"
 )
@@ -25,6 +26,27 @@ func (id identity) rejects(crc uint32, pos int64) bool {
 	return id.isForeign || pos == 0 && id.firstBatch != 0 && id.firstBatch != crc
 }
 
+// rejectsCandidate also knows another file by the header of a first batch with a wrong CRC. A log
+// whose active file is overwritten keeps writing at its own positions, and so breaks that batch.
+func (id identity) rejectsCandidate(c *candidate, pos int64) bool {
+	if id.isForeign || !id.rejects(c.header.CRC, pos) {
+		return id.isForeign
+	}
+	return c.problem == nil || c.problem == errCRC && !mayBeCorruptCopy(c, id.firstBatch)
+}
+
+// mayBeCorruptCopy reports whether corruption explains why a batch lacks the CRC that it should
+// have in its header. The rest of its segment then stays readable.
+func mayBeCorruptCopy(c *candidate, want uint32) bool {
+	const crcEnd = 21 // the attributes follow, and their first byte is unused
+	h := &c.header
+	zeroed := bits.TrailingZeros32(h.CRC) &^ 7
+	return h.IsLegacy() || differInOneBit(int64(h.CRC), int64(want)) ||
+		h.CRC>>zeroed == want>>zeroed || // zeros begin within the field
+		c.bytes[crcEnd] != 0 || // other bytes pass its end
+		crc32.Checksum(c.bytes[crcEnd:], castagnoli) == want // only the field is wrong
+}
+
 // checkIdentity looks at the first batch of a segment whose index lets reads begin after it.
 func (l *Log) checkIdentity(g *segment, done func(error)) {
 	if len(g.index.entries) == 0 || g.sums.firstBatch == 0 || g.file == nil {
@@ -36,12 +58,12 @@ func (l *Log) checkIdentity(g *segment, done func(error)) {
 			done(err)
 			return
 		}
-		none := func(record.Batch, int64) bool { return false }
-		c := checkedScan{file: g.file, check: l.checkOf(g, g.base), end: g.size, visit: none}
-		l.scanChecked(c, func(r scanResult) { // the header's CRC may be corrupt instead
-			g.isForeign = errors.Is(r.err, errForeign)
-			done(nil)
-		})
+		j := newJob(l, g, anyLog)
+		visit := func(s *Span) bool { // the header's CRC may be corrupt instead
+			g.isForeign = s.Problem == errForeign
+			return false
+		}
+		j.walk(g, walkOptions(l, g, g.size, NoEnd), visit, func(error) { done(nil) })
 	})
 }
 

@@ -28,6 +28,8 @@ type logReader struct {
 	walks []*walkedSegment // likewise; nil if it is not walked
 	rules recoveryRules
 
+	closedSize int64 // of the last segment, if closedSumsFile confirms it; otherwise 0
+
 	storedTopicID      [16]byte // in partition.metadata; zero if that is missing or corrupt
 	hasCorruptManifest bool
 	suspects           []*segment // whose files differ from the manifest

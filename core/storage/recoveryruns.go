@@ -132,7 +132,9 @@ func (r *logReader) walkSegment(i int, done func(error)) {
 	r.beginWalk(i)
 	r.rules.epoch = r.scope.EpochBefore(&r.found, i, r.rules.epoch)
 	o, rules, sum := r.walkOptions(g, int64(found.Size)), r.rules, newSumCheck(g, int64(found.Size))
-	o.recovery = &r.rules
+	if o.recovery = &r.rules; i == len(r.all)-1 {
+		o.closedSize = r.closedSize
+	}
 	var failure error
 	r.walk(g, o, func(s *Span) bool {
 		if r.found.IsMetadata && errors.Is(s.Problem, disk.ErrIO) {

@@ -60,6 +60,7 @@ type WalkOptions struct {
 	largest     int      // the size of the largest batch to believe in; 0: any
 	misplaced   []uint32 // see segment.misplaced
 	identity    identity
+	closedSize  int64 // at a clean shutdown; 0: unknown. See searchAfter
 	recovery    *recoveryRules
 	isInline    bool // the bytes are so few that the loop checks them itself
 }
@@ -145,7 +146,7 @@ func (w *Walker) takeBatch() (hasBytes bool) {
 	if !hasBytes || !w.window.mayUse(max(expected, c.header.LastOffset())) {
 		return false
 	}
-	if w.o.identity.isForeign || c.problem == nil && w.o.identity.rejects(c.header.CRC, w.pos) {
+	if w.o.identity.rejectsCandidate(&c, w.pos) {
 		w.rejectFile()
 		return true
 	}

@@ -23,7 +23,14 @@ const blockSize = 4 << 10
 
 // searchAfter starts the search after a batch that the walk has rejected at w.pos. It should have
 // begun at an offset.
+//
+// Invalid bytes at the size that the file had at a clean shutdown are the rest of another file,
+// which the log has partly overwritten. No batch after them is the log's.
 func (w *Walker) searchAfter(h *record.Header, offset int64) {
+	if w.pos > 0 && w.pos == w.o.closedSize {
+		w.pos = w.o.Size
+		return
+	}
 	s := &w.search
 	s.isRunning, s.hint, s.hintedAt = true, 0, offset+int64(h.LastOffsetDelta)+1
 	if h.Size > 0 && int64(h.Size) <= w.o.Size-w.pos {
