@@ -12,7 +12,7 @@ import (
 // descriptors. Those are the last link to the records. It copies the bytes as they are, because
 // the next start validates them and makes the indexes.
 //
-// A segment that it cannot read stays missing, and the next start reports that.
+// A segment that it cannot read or has no space for stays missing, which the next start reports.
 func (r *relinker) rescue(done func(error)) {
 	l := r.log
 	var open []segment
@@ -57,7 +57,8 @@ func (r *relinker) beforeClose(err error, done func(error)) {
 func (r *relinker) copyBack(g *segment, done func(error)) {
 	l, name := r.log, r.log.pathOf(g.base, logSuffix)
 	l.reportFile(name, errMissing)
-	l.env.Disk.Open(name+".tmp", func(to disk.File, _ int64, err error) {
+	tmp := name + ".tmp" + cleanedSuffix // so it gets none of the space that the broker reserves
+	l.env.Disk.Open(tmp, func(to disk.File, _ int64, err error) {
 		if err != nil {
 			done(err)
 			return
@@ -74,11 +75,18 @@ func (r *relinker) copyBack(g *segment, done func(error)) {
 				to.WriteAt([][]byte{buf[:n]}, at, next)
 			})
 		}
-		steps(func(err error) { to.Close(); done(err) },
+		end := func(err error) {
+			if to.Close(); err == nil {
+				done(nil)
+				return
+			}
+			removeFile(l.env.Disk, tmp, func(error) { done(err) })
+		}
+		steps(end,
 			func(next func(error)) { to.Truncate(0, next) },
 			func(next func(error)) { sequence(int((g.size+most-1)/most), copyChunk, next) },
 			to.Sync,
-			func(next func(error)) { l.env.Disk.Rename(name+".tmp", name, next) })
+			func(next func(error)) { l.env.Disk.Rename(tmp, name, next) })
 	})
 }
 
