@@ -70,10 +70,10 @@ func (f *following) checkEnd() {
 	part.CurrentLeaderEpoch, part.PartitionMaxBytes = epoch, 1
 	lane := p.m.peers.Lane("list-offsets")
 	lane.Send(fetcher.addr, req, p.m.cfg.FetchTimeout, func(r *wire.Response, err error) {
-		isAnswered, differs := err == nil && !hasOtherEpoch(r), false
+		isAnswered, differs := err == nil && !isFromOtherRole(r), false
 		if isAnswered { // without a batch, the next fetch finds out where the logs diverge
 			b, _, bad := record.Parse(fetchedCopy(r).Batches)
-			differs = bad == nil && !own.Equals(b)
+			differs = bad == nil && !own.Allows(b)
 		}
 		r.Release()
 		if f.fetcher != fetcher || f.state != resetting || p.leaderEpoch != epoch || !p.isOnline() {
@@ -93,15 +93,16 @@ func (f *following) checkEnd() {
 	})
 }
 
-// hasOtherEpoch reports whether a response's sender does not lead in the fetch's epoch.
-func hasOtherEpoch(r *wire.Response) bool {
+// isFromOtherRole reports whether a response's sender does not lead in the fetch's epoch.
+func isFromOtherRole(r *wire.Response) bool {
 	topics := r.Body.(*kmsg.FetchResponse).Topics
 	if len(topics) != 1 || len(topics[0].Partitions) != 1 {
 		return false
 	}
 	code := topics[0].Partitions[0].ErrorCode
 	return code == kerr.UnknownLeaderEpoch.Code || code == kerr.FencedLeaderEpoch.Code ||
-		code == kerr.NotLeaderForPartition.Code
+		code == kerr.NotLeaderForPartition.Code || code == kerr.UnknownTopicID.Code ||
+		code == kerr.UnknownTopicOrPartition.Code
 }
 
 // dropLastEpoch truncates a last epoch that recovery could not check, and reports whether it

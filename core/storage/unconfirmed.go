@@ -19,10 +19,14 @@ func (l *Log) Unconfirmed() *UnconfirmedBatch {
 	return l.unconfirmed
 }
 
-// Equals reports whether another replica's first batch from offset From on is the same.
-func (u *UnconfirmedBatch) Equals(b record.Batch) bool {
+// Allows reports whether another replica's first batch from offset From on is the same, or a later
+// one. Compaction may have removed this one there, and it may be a tombstone that this log needs.
+func (u *UnconfirmedBatch) Allows(b record.Batch) bool {
 	h := &u.header
-	return b.BaseOffset() == h.BaseOffset && b.LeaderEpoch() == h.LeaderEpoch && b.CRC() == h.CRC
+	if b.CRC() != h.CRC {
+		return b.BaseOffset() >= h.NextOffset()
+	}
+	return b.BaseOffset() == h.BaseOffset && b.LeaderEpoch() == h.LeaderEpoch
 }
 
 // noteEdge keeps the headers of the first and the last batch of each run. A wrong epoch begins or
