@@ -173,3 +173,11 @@ func TestAnOlderReleaseReadsAManifestWithBatchSums(t *testing.T) {
 		}
 	}
 }
+
+func TestAWidenedRepairKeepsNoBatchOfASegmentWithAWrongSum(t *testing.T) {
+	g := &segment{repairsWhole: true, hasWrongSum: true}
+	r := &repair{seg: g, ranges: []corruptRange{{from: 3, to: 4}}}
+	if r.widen(func(error) {}); len(r.ranges) != 1 || r.ranges[0].why != errOtherBatches {
+		t.Errorf("the ranges are %+v", r.ranges)
+	}
+}

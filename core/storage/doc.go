@@ -44,9 +44,9 @@
 //     no manifest or a checkpoint shows the end that it would have without the gap.
 //   - Reads miss wrong offsets in two batches in a row, an offset that stays within a gap, and a
 //     stale closed segment with the same size and first batch. The next scrub finds them
-//     (batchsum.go), unless a compaction comes first. It takes a batch as it first finds it if
-//     Apache Kafka or an older release wrote it, or if a restart or a truncation followed while its
-//     segment was active.
+//     (batchsum.go), unless a compaction comes first, or the repair of another batch while no
+//     replica has the whole segment. It takes a batch as it first finds it if Apache Kafka or an
+//     older release wrote it, or if a restart or a truncation followed while its segment was active.
 //   - In a compacted topic, and in a compressed batch of version 0 or 1, a wrong offset next to a
 //     corrupt batch counts as a gap until the repair compares it with the other replicas. The
 //     repair omits the records of that gap if no replica serves any during the comparison, or if

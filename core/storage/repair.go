@@ -125,6 +125,9 @@ func (r *repair) recheck() {
 		if g.removed || g.file == nil {
 			return
 		}
+		if bad.why == errOtherBatches { // its batches always look valid; a restart compares them again
+			continue
+		}
 		check := NewSegmentCheck(bad.from, bad.to, l.Epochs())
 		all := func(record.Batch, int64) bool { return true }
 		c := checkedScan{g.reader(), check, bad.pos, bad.end, 0, all}
@@ -170,7 +173,11 @@ func (r *repair) widen(done func(error)) {
 	g := r.seg
 	r.isWidened = g.repairsWhole && len(r.ranges) > 0 && g.postponements < mostPostponements
 	if r.isWidened {
-		r.ranges = []corruptRange{{from: g.base, to: r.upTo, end: g.size}}
+		all := corruptRange{from: g.base, to: r.upTo, end: g.size}
+		if g.hasWrongSum || r.ranges[0].why == errOtherBatches {
+			all.why = errOtherBatches
+		}
+		r.ranges = []corruptRange{all}
 	}
 	done(nil)
 }
@@ -202,7 +209,7 @@ func (r *repair) write(done func(error)) {
 // segment's sum would confirm them. A copy that is compacted differently has another size.
 func (r *repair) compareSum(done func(error)) {
 	if g := r.seg; r.sum.differs() && len(r.ranges) > 0 && !g.repairsWhole && g.certain() > 0 {
-		g.repairsWhole, g.postponements = true, 0
+		g.repairsWhole, g.hasWrongSum, g.postponements = true, true, 0
 		done(errAbandoned)
 		return
 	}

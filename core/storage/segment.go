@@ -47,6 +47,7 @@ type segment struct {
 	isForeign   bool // see foreignsegment.go
 
 	repairsWhole bool // see recovery.Kept
+	hasWrongSum  bool // that is why; see repair.compareSum
 
 	corrupt       []corruptRange // in order
 	misplaced     []uint32       // the CRCs of batches whose offsets other replicas contradict
