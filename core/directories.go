@@ -200,9 +200,10 @@ func (b *Broker) missDirectories(missing [][16]byte) {
 }
 
 func missingError(path string, missing [][16]byte) error {
-	return fmt.Errorf("%w: %s. %s is new and empty instead. Mount the volume and restart the "+
-		"node or, if that disk is lost permanently, stop the node and run lockstepd format "+
-		"--join --cluster-id ID, with the cluster.id in any meta.properties of the cluster",
+	return fmt.Errorf("%w: %s. %s is not formatted instead. Mount the volume and restart the "+
+		"node. If that disk is lost permanently, or has lost only its meta.properties, stop the "+
+		"node and run lockstepd format --join --cluster-id ID, with the cluster.id in any "+
+		"meta.properties of the cluster. That keeps the records",
 		ErrMissingDirectory, storage.JoinIDs(missing), path)
 }
 

@@ -52,7 +52,7 @@ func foreseeMissing(found []core.Directory, all []dirForecast, missing [][16]byt
 		if d.Meta.ClusterID != "" && !d.Meta.IsNew {
 			continue
 		}
-		all[i].State = fmt.Sprintf("empty, and not used: log directory %s of this node is missing", storage.JoinIDs(missing))
+		all[i].State = fmt.Sprintf("not formatted, and not used: log directory %s of this node is missing", storage.JoinIDs(missing))
 		if d.IsMetadata {
 			err = fmt.Errorf("%w: %s. %s is empty instead", core.ErrMissingDirectory, storage.JoinIDs(missing), d.Path)
 		}

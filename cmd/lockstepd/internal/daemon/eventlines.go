@@ -235,8 +235,8 @@ var eventLines = [event.NumKinds]eventLine{
 			"the same name",
 		partition, offset),
 	event.StraysFound: says(loggerLog, levelInfo,
-		"%s has records of %d stray partitions, which are not in the cluster's metadata and "+
-			"were set aside earlier: see its directories *-stray", note, length),
+		"%s has records of %d stray partitions, which the broker does not use and "+
+			"has set aside earlier: see its directories *-stray", note, length),
 	event.RecordsSetAside: says(loggerLog, levelError,
 		"truncated %s to offset %d, and moved %d valid records out of the log: %s. Remove that "+
 			"directory when the records are no longer needed", partition, offset, length, note),
@@ -444,6 +444,9 @@ func fileCorrupt(_ *node, e *event.Event) string {
 	if strings.Contains(e.Note, storage.JournalDir) {
 		return e.Note + ". The broker replays the rest of the journal, and fetches missing " +
 			"records if another replica has them"
+	}
+	if strings.Contains(e.Note, "is set aside as") {
+		return e.Note + ". Remove that directory if its records are not needed"
 	}
 	return e.Note + ". The broker rebuilds the file, or repairs its records from another replica"
 }

@@ -129,6 +129,12 @@ func (t *trial) openQuorum(e *env.Env, hasLog bool) {
 		} else if err == nil && m.DirectoryID == [16]byte{} { // the broker cannot register
 			err = errors.New("meta.properties has no directory.id")
 		}
+		if hasLog && (err == core.ErrLostMetaProperties || errors.Is(err, storage.ErrCorrupt)) {
+			t.pending--
+			t.add(t.root, err.Error(), "A start writes it again if "+raft.CommittedFile+
+				" has its ids, and fails otherwise. lockstepd check reports which")
+			return
+		}
 		if err != nil || !hasLog {
 			t.onOpened(t.root, err)
 			return
