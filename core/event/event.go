@@ -272,6 +272,9 @@ const (
 
 	DeadLettersWaiting // a dead letter cannot be written yet. Fields as for DeadLettersLost
 
+	// RemoteMarkerLost: a resumed leader could not end a transaction. Note: its offset, and a remedy
+	RemoteMarkerLost
+
 	numKinds
 )
 
@@ -338,6 +341,7 @@ var kindNames = [numKinds]string{
 	ProducerDisconnected: "producer-disconnected",
 
 	RemoteResumeWaiting: "remote-resume-waiting", RemoteLogResumed: "remote-log-resumed",
+	RemoteMarkerLost: "remote-marker-lost",
 
 	ReplicaOffline: "replica-offline", BrokerImpaired: "broker-impaired",
 

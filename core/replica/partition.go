@@ -49,6 +49,7 @@ type Partition struct {
 	deletions       []*deletion    // wait for the replicas' log starts
 	roundWaits      []*roundWait
 	due             dueDeletions
+	lostMarkers     []lostMarker // see RepeatMarker
 
 	repairing repairing
 	traffic   Traffic

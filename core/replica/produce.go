@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -234,6 +235,9 @@ func (w *produceWait) append(e *ProduceEntry, frame *network.Frame) {
 
 func (p *Partition) append(e *ProduceEntry, frame *network.Frame, done func(error)) (storage.AppendInfo, error) {
 	p.assert(p.IsLeader(), "a replica that does not lead appends a producer's batch")
+	if len(p.lostMarkers) > 0 && p.lacksMarker(e.Batch.ProducerID()) {
+		return storage.AppendInfo{}, cmp.Or[error](p.log.LogDir().NoSpace(), kerr.KafkaStorageError)
+	}
 	if e.Batch.IsControl() {
 		return p.log.AppendMarker(e.Batch, p.leaderEpoch, e.TransactionVersion, done)
 	}

@@ -20,6 +20,7 @@ func (m *Manager) onSpaceChange(d *storage.LogDir) {
 	}
 	for _, p := range m.partitions {
 		if p.isOnline() && p.log.LogDir() == d {
+			p.retryMarkers()
 			p.freeSpace()
 			m.assign.submit(p)
 		}

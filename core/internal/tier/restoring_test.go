@@ -195,6 +195,61 @@ func TestResumedLeaderRepeatsTheMarkersThatWereNotCopied(t *testing.T) {
 	}
 }
 
+// abortedAfterTheStore has a transaction at offset 5 whose abort marker is not copied.
+func abortedAfterTheStore(t *testing.T) *rig {
+	r := newRig(t)
+	r.produce(5)
+	r.append(r.batch(record.BatchOptions{ProducerID: 7, Transactional: true}, batchSize))
+	r.produce(5)
+	r.append(record.BuildMarker(7, 0, record.Marker{}, r.Loop.UnixMilli()))
+	r.settle()
+	return r
+}
+
+func (r *rig) expectAborted(first, stable int64) {
+	r.Helper()
+	got, aborted := r.log().LastStableOffset(), r.log().AbortedTxns(0, stable)
+	if got != stable || len(aborted) != 1 || aborted[0].FirstOffset != first {
+		r.Fatalf("stable up to %d, want %d; aborted %v", got, stable, aborted)
+	}
+}
+
+func TestResumedLeaderRepeatsAMarkerOnceItsDiskHasSpace(t *testing.T) {
+	r := abortedAfterTheStore(t)
+	down := r.bucket.Inject(simstore.Fault{Kind: simstore.Reject})
+	r.Env.Disk = storage.NewPatientDisk(r.Env, nil)
+	r.restart("t-0")
+	r.Run(interval)
+	r.Disk.SetCapacity(1)
+	entries := []replica.ProduceEntry{{
+		Partition: event.Partition{Topic: metadataTopic},
+		Batch:     r.batch(record.BatchOptions{ProducerID: record.NoProducerID}, batchSize),
+	}}
+	r.Replicas.Produce(1, time.Second, entries, nil, func([]replica.ProduceResult) {})
+	r.Until("the disk is full", r.log().IsFull)
+	down.Heal()
+	r.Until("the replica leads", r.Replicas.Partition(tiered).IsLeader)
+	r.Disk.SetCapacity(0)
+	r.settle()
+	r.expectAborted(5, 11)
+	r.expectEvents(event.RemoteMarkerLost, 1, "offset 5 has lost its marker")
+}
+
+func TestRejectedMarkerPrecedesTheNextBatchOfItsProducer(t *testing.T) {
+	r := abortedAfterTheStore(t)
+	limit := r.logConfig.MaxMessageBytes
+	r.logConfig.MaxMessageBytes = record.HeaderSize
+	r.restart("t-0")
+	r.settle()
+	r.expectLeads(0, 10)
+	r.logConfig.MaxMessageBytes = limit
+	r.reconfigure()
+	o := record.BatchOptions{ProducerID: 7, BaseSequence: 1, Transactional: true}
+	r.append(r.batch(o, batchSize))
+	r.append(record.BuildMarker(7, 0, record.Marker{Commit: true}, r.Loop.UnixMilli()))
+	r.expectAborted(5, 13)
+}
+
 func TestResumedLeaderReportsATransactionWithAnUnknownOutcome(t *testing.T) {
 	r := newRig(t)
 	r.append(r.batch(record.BatchOptions{ProducerID: 7, Transactional: true}, batchSize))
@@ -208,6 +263,7 @@ func TestResumedLeaderReportsATransactionWithAnUnknownOutcome(t *testing.T) {
 	r.settle()
 	r.expectLeads(0, 10)
 	r.expectEvents(event.RemoteLogResumed, 1, "the transaction at offset 0 has lost its marker")
+	r.expectEvents(event.RemoteMarkerLost, 0, "")
 }
 
 func TestEmptyLeaderSkipsTheOffsetsOfDeletedSegments(t *testing.T) {

@@ -34,6 +34,7 @@ type resumption struct {
 	isLoading bool
 	failures  int
 	obstacle  string // for the log line
+	hasWarned bool   // of an open transaction
 }
 
 // resumes reports whether elected replicas compare their logs with the store.
@@ -203,6 +204,7 @@ func (r *resumption) leadAfter(s *segment, state storage.RemoteState, caveat str
 		return
 	}
 	if open := log.LastStableOffset(); open < state.End && !s.outcomes.areKnown {
+		r.hasWarned = true
 		caveat += fmt.Sprintf("; the transaction at offset %d has lost its marker and blocks "+
 			"read_committed consumers: abort it with kafka-transactions.sh", open)
 	}
@@ -243,6 +245,30 @@ func (r *resumption) end() {
 	r.t.replica.Lead()
 	r.t.adoptLogStart()
 	r.t.repeatMarkers()
+	r.reportOpen()
+}
+
+// reportOpen warns of the first transaction that began in a remote segment and is still open.
+func (r *resumption) reportOpen() {
+	v, log := r.t.currentView(), r.t.log()
+	if v == nil || r.hasWarned || log.IsRebuilding() {
+		return
+	}
+	first := v.end()
+	for _, p := range log.Producers() {
+		if p.TxnFirstOffset >= 0 {
+			first = min(first, p.TxnFirstOffset)
+		}
+	}
+	if first == v.end() {
+		return
+	}
+	remedy := "abort it with kafka-transactions.sh"
+	if log.IsFull() {
+		remedy = "free disk space, and if it then stays open, " + remedy
+	}
+	r.emit(event.RemoteMarkerLost, fmt.Sprintf("the transaction at offset %d has lost its marker "+
+		"and blocks read_committed consumers: %s", first, remedy))
 }
 
 func (r *resumption) emit(kind event.Kind, note string) {

@@ -283,6 +283,7 @@ var eventLines = [event.NumKinds]eventLine{
 			"limit the wait with remote.log.resume.timeout.ms", partition, offset, note),
 	event.RemoteLogResumed: says(loggerRemote, levelWarn,
 		"%s: this broker leads from offset %d: %s", partition, offset, note),
+	event.RemoteMarkerLost: says(loggerRemote, levelWarn, "%s: %s", partition, note),
 	event.RemoteRecordsMissing: repeating(says(loggerRemote, levelError,
 		"%s: offsets %d to %d are neither on disk nor in a known remote segment: %s",
 		partition, offset, last, note)),

@@ -93,7 +93,7 @@ var others = map[string]kinds{
 	},
 	"it reports that the node waits": {
 		event.RecoveryWaiting, event.EarlyFenceWithheld, event.HandOverWithheld,
-		event.RemoteResumeWaiting, event.DeadLettersWaiting,
+		event.RemoteResumeWaiting, event.RemoteMarkerLost, event.DeadLettersWaiting,
 	},
 }
 
