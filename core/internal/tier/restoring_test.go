@@ -235,6 +235,20 @@ func TestResumedLeaderRepeatsAMarkerOnceItsDiskHasSpace(t *testing.T) {
 	r.expectEvents(event.RemoteMarkerLost, 1, "offset 5 has lost its marker")
 }
 
+func TestResumedLeaderRepeatsAMarkerOfDeletedRecords(t *testing.T) {
+	r := abortedAfterTheStore(t)
+	r.writeClaim(otherProcess, remotelog.Claim{Offset: 2, Renewal: 1}) // the segment stays
+	r.settle()
+	r.deleteRecords(10)
+	r.settle()
+	r.restart("t-0")
+	r.settle()
+	r.expectLeads(10, 11)
+	if stable := r.log().LastStableOffset(); stable != 11 {
+		t.Errorf("stable up to %d, want 11", stable)
+	}
+}
+
 func TestRejectedMarkerPrecedesTheNextBatchOfItsProducer(t *testing.T) {
 	r := abortedAfterTheStore(t)
 	limit := r.logConfig.MaxMessageBytes

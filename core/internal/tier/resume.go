@@ -243,9 +243,9 @@ func (r *resumption) lead(note string) {
 
 func (r *resumption) end() {
 	r.t.replica.Lead()
-	r.t.adoptLogStart()
 	r.t.repeatMarkers()
 	r.reportOpen()
+	r.t.adoptLogStart() // last, because the view may lose the segment with the outcomes
 }
 
 // reportOpen warns of the first transaction that began in a remote segment and is still open.
