@@ -2,6 +2,8 @@ package tier
 
 import (
 	"encoding/binary"
+	"slices"
+	"sort"
 
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/internal/format/remotelog"
@@ -9,7 +11,8 @@ import (
 
 // DeleteRecords may leave the log start within a remote segment. The leader records that in the
 // metadata topic, so that those records stay deleted after the loss of the last disk. It repeats
-// the segment's COPY_SEGMENT_FINISHED record with a header, which Apache Kafka accepts and ignores.
+// the segment's COPY_SEGMENT_FINISHED record with a header. Apache Kafka ignores the header, but
+// applies the record again; see hidesLonger.
 //
 // The offset belongs to a segment and not to the partition: after an unclean election, other
 // records may have the deleted offsets.
@@ -18,14 +21,14 @@ import (
 func (t *partition) recordLogStart() {
 	start := t.replica.ReplicatedLogStart()
 	var last *segment
-	for _, s := range t.remote().segments {
-		if s.Start >= start {
-			break
-		}
+	all := t.remote().segments
+	below := sort.Search(len(all), func(i int) bool { return all[i].Start >= start })
+	for _, s := range slices.Backward(all[:below]) {
 		isLeaving := s.doomed || s.End < start && t.m.claims.mayDelete()
 		if s.State == remotelog.CopyFinished && !isLeaving &&
 			sharedEnd(s, t.cachedView.epochs, t.log().LogEndOffset()) >= min(start, s.End+1) &&
-			s.lastEpoch() <= t.role.epoch && (last == nil || s.End >= last.End) {
+			s.lastEpoch() <= t.role.epoch && (last == nil || s.End > last.End) &&
+			!hidesLonger(s, all) {
 			last = s
 		}
 	}
@@ -39,6 +42,34 @@ func (t *partition) recordLogStart() {
 	}}
 	records := []remotelog.Record{t.m.update(&last.Segment, remotelog.CopyFinished)}
 	t.m.write(t.id, headers, records, func(error) { t.isRecordingStart = false })
+}
+
+// hidesLonger reports whether repeating the record of s would make Apache Kafka lose records. Kafka
+// keeps one segment for each leader epoch and start offset: the one that finished last. A running
+// copy counts, because it may finish before the record is written.
+func hidesLonger(s *segment, all []*segment) bool {
+	for _, other := range all {
+		if other.Start > s.End {
+			break
+		}
+		if other.State != remotelog.CopyStarted && other.State != remotelog.CopyFinished {
+			continue
+		}
+		for i, e := range s.Epochs {
+			if at := slices.Index(other.Epochs, e); at >= 0 && other.epochEnd(at) > s.epochEnd(i) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// epochEnd is the offset after the segment's records of Epochs[i].
+func (s *segment) epochEnd(i int) int64 {
+	if i+1 < len(s.Epochs) {
+		return s.Epochs[i+1].Start
+	}
+	return s.End + 1
 }
 
 // adoptLogStart moves a resumed leader's log start past the recorded deletions of its own records.

@@ -132,6 +132,30 @@ func TestDeletedRecordsStayDeletedAfterTheLossOfTheLastDisk(t *testing.T) {
 	}
 }
 
+// The first segment has epoch 1 from offset 5 to 9. Another copy begins with that epoch.
+func TestLogStartIsNotRecordedWithASegmentThatWouldHideALongerOne(t *testing.T) {
+	for _, c := range []struct {
+		state     remotelog.State
+		end, want int64
+	}{{remotelog.CopyFinished, 14, 0}, {remotelog.CopyStarted, 14, 0}, {remotelog.CopyFinished, 9, 3}} {
+		r := newRig(t, keepsLocalSegments)
+		r.produce(5)
+		r.Elect(topicID, 1)
+		r.produce(11)
+		r.settle()
+		first := r.partition().remote().segments[0]
+		other := &segment{Segment: first.Segment}
+		other.ID[0]++
+		other.Start, other.End, other.State, other.Epochs = 5, c.end, c.state, first.Epochs[1:]
+		r.m.shards[0].table.add(other)
+		r.deleteRecords(3)
+		r.partition().recordLogStart()
+		if r.settle(); first.deletedBelow != c.want {
+			t.Errorf("%+v: recorded %d", c, first.deletedBelow)
+		}
+	}
+}
+
 // The leader of epoch 0 has deleted records whose offsets an unclean election has used again.
 func TestRecordedLogStartOfAnotherHistoryIsIgnored(t *testing.T) {
 	r := newRig(t, keepsLocalSegments)
