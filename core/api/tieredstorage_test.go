@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/disk/simstore"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -267,6 +268,38 @@ func TestLeaderCopiesWhatAFollowerWaitsForAlthoughCopiesAreDisabled(t *testing.T
 		if got := w.listed(-6); got != want {
 			t.Errorf("transaction %v: copied up to %d, want %d", hasTransaction, got, want)
 		}
+	}
+}
+
+// The compacted part ends in a segment that cannot be copied before the follower has joined.
+func TestFollowerJoinsBelowMinISRAlthoughTheAwaitedSegmentIsNotCommitted(t *testing.T) {
+	w := newTieredWorld(t, 3, "replica.lag.time.max.ms=2000", "transaction.state.log.min.isr=2")
+	w.set("segment.bytes=1024")
+	away, p := w.killFollower(), w.initialize("id", 2)
+	w.code("produce", p.produce(0, "open").ErrorCode, nil)
+	w.append(10)
+	p.end(true)
+	w.wait(time.Second)
+	w.append(10)
+	w.set("local.retention.bytes=4000")
+	w.wait(10 * time.Second)
+	w.append(1)
+	w.set("min.insync.replicas=3")
+	leader := w.log(w.leaderNode())
+	compacted := leader.LogEndOffset()
+	leader.SetRemovable(compacted)
+	b := record.NewBuilder(nil, record.BatchOptions{ProducerID: -1})
+	b.Append(1+compacted, nil, []byte("uncommitted"))
+	w.code("produce", w.leader("t", 0).produce(13, 1, "t", w.topicID, b.Build()).ErrorCode, nil)
+	segments := leader.Segments()
+	if base := segments[len(segments)-1].Base; base >= compacted {
+		t.Fatalf("the active segment begins at %d, after the compacted part", base)
+	}
+	w.boot(away, func(error) {})
+	w.awaitFullISR()
+	w.wait(time.Second)
+	if got := w.log(away).LastStableOffset(); got != compacted+1 {
+		t.Errorf("stable up to %d, want %d", got, compacted+1)
 	}
 }
 

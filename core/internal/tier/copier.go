@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -60,6 +61,16 @@ func (c *copier) mayCopy() bool {
 // copies. No setting withholds those.
 func (c *copier) isAwaited() bool {
 	return max(c.t.cachedView.end(), c.t.log().LocalStartOffset()) < c.t.replica.AwaitedCopyEnd()
+}
+
+// awaitsInVain reports whether such a follower needs a segment that cannot be copied before it has
+// joined: the high watermark does not move below min.insync.replicas.
+func (c *copier) awaitsInVain() bool {
+	p, log := c.t.replica, c.t.log()
+	return p.IsUnderMinISR() && c.isAwaited() &&
+		slices.ContainsFunc(log.Segments(), func(s storage.SegmentInfo) bool {
+			return s.Base < p.AwaitedCopyEnd() && s.End > log.LastStableOffset()
+		})
 }
 
 // rollAwaited closes the active segment if such a follower waits for a part of it.

@@ -20,6 +20,9 @@ func (t *partition) CanRestoreFollowers() bool {
 	if v == nil || !t.synced {
 		return true
 	}
+	if t.copier.awaitsInVain() && t.hasCopiedAll(v) {
+		return false
+	}
 	local := t.log().LocalStartOffset()
 	for _, s := range slices.Backward(v.spans) {
 		if s.isWhole() && s.end >= local && isKept(s) {
@@ -27,6 +30,12 @@ func (t *partition) CanRestoreFollowers() bool {
 		}
 	}
 	return false
+}
+
+// hasCopiedAll reports whether the remote segments were compacted as one log with the local ones.
+// Another broker's copy may have the empty batch of a transaction whose marker this one has removed.
+func (t *partition) hasCopiedAll(v *view) bool {
+	return !slices.ContainsFunc(v.spans, func(s span) bool { return s.Broker != t.m.cfg.NodeID })
 }
 
 // restoration finds the remote segment after which a follower continues.
