@@ -224,7 +224,7 @@ func TestResumedLogKnowsItsProducers(t *testing.T) {
 	}
 }
 
-func TestTransactionThatLostItsMarkerStaysOpenAndIsReported(t *testing.T) {
+func TestTransactionThatLostItsMarkerIsAbortedAgain(t *testing.T) {
 	w := newTieredWorld(t, 1)
 	p := w.initialize("id", 2)
 	w.code("produce", p.produce(0, "aborted").ErrorCode, nil)
@@ -234,10 +234,9 @@ func TestTransactionThatLostItsMarkerStaysOpenAndIsReported(t *testing.T) {
 	p.end(false)
 	w.wait(2 * time.Second)
 	w.loseLogs()
-	if got := w.fetchAt(0, 1); got.HighWatermark != 1 || got.LastStableOffset != 0 {
+	if got := w.fetchAt(0, 1); got.LastStableOffset != 2 || len(got.AbortedTransactions) != 1 {
 		t.Errorf("%+v", got)
 	}
-	w.expectNote(event.RemoteLogResumed, "the transaction at offset 0")
 }
 
 func TestSoleReplicaWithAnOldLogContinuesAfterTheStore(t *testing.T) {

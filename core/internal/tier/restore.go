@@ -33,7 +33,7 @@ func (t *partition) CanRestoreFollowers() bool {
 }
 
 // hasCopiedAll reports whether the remote segments were compacted as one log with the local ones.
-// Another broker's copy may have the empty batch of a transaction whose marker this one has removed.
+// Another broker's copy may have the empty batch of a transaction whose marker this one removed.
 func (t *partition) hasCopiedAll(v *view) bool {
 	return !slices.ContainsFunc(v.spans, func(s span) bool { return s.Broker != t.m.cfg.NodeID })
 }

@@ -137,7 +137,9 @@ func TestLogStartIsNotRecordedWithASegmentThatWouldHideALongerOne(t *testing.T) 
 	for _, c := range []struct {
 		state     remotelog.State
 		end, want int64
-	}{{remotelog.CopyFinished, 14, 0}, {remotelog.CopyStarted, 14, 0}, {remotelog.CopyFinished, 9, 3}} {
+	}{
+		{remotelog.CopyFinished, 14, 0}, {remotelog.CopyStarted, 14, 0}, {remotelog.CopyFinished, 9, 3},
+	} {
 		r := newRig(t, keepsLocalSegments)
 		r.produce(5)
 		r.Elect(topicID, 1)
