@@ -296,9 +296,10 @@ func TestWithoutTheMetadataLogsDirectoryABrokerStops(t *testing.T) {
 	})
 }
 
-func TestAPartitionInTwoDirectoriesIsAnError(t *testing.T) {
+func TestAPartitionInTwoDirectoriesStaysInItsOwn(t *testing.T) {
 	c := start(t, 1, twoDirs)
 	c.client().topic("t", 1)
+	c.wait(time.Minute) // until the checkpoints have it
 	n := c.nodes[0]
 	dir := n.dirOf("t", 0)
 	disks := []*simdisk.Disk{n.disk, n.more[0]}
@@ -307,9 +308,13 @@ func TestAPartitionInTwoDirectoriesIsAnError(t *testing.T) {
 			copyFile(c, n, disks[1-dir], name, disks[dir].Peek(name))
 		}
 	}
-	err := c.restart(1)
-	if err == nil || !strings.Contains(err.Error(), "t-0 is in a and in b") {
-		t.Fatalf("got %v", err)
+	if err := c.restart(1); err != nil {
+		t.Fatal(err)
+	}
+	isStray := func(name string) bool { return strings.Contains(name, "-stray/") }
+	if slices.ContainsFunc(disks[dir].Names(), isStray) ||
+		!slices.ContainsFunc(disks[1-dir].Names(), isStray) {
+		t.Errorf("the files are %q and %q", disks[0].Names(), disks[1].Names())
 	}
 }
 
