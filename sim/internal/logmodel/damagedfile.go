@@ -53,10 +53,10 @@ func (c *Cluster) Unrepaired(n *Node) string {
 	return ""
 }
 
-// hasTwins reports whether a damage has left a log in two log directories of its node.
-func (c *Cluster) hasTwins(r *Replica) bool {
+// HasTwins reports whether a log is durably in two log directories of its node.
+func (c *Cluster) HasTwins(r *Replica) bool {
 	dirs, ok := c.Inspector.(logDirs)
-	if !ok || r.Damage() == nil {
+	if !ok || r.Partition == c.Metadata {
 		return false
 	}
 	files := dirs.DurableInLogDirs(r.Node.ID, r.Partition.Dir+storage.TopicIDFile)

@@ -64,7 +64,7 @@ func (c *Cluster) observeReplica(n *Node, e *event.Event) {
 		(e.Kind == event.Recovered || e.Kind == event.ReplicaRemoved) {
 		return // the directory has no topic yet: its broker or its disk died while it was made
 	}
-	if e.Kind == event.Recovered && c.hasTwins(r) {
+	if e.Kind == event.Recovered && r.Damage() != nil && c.HasTwins(r) {
 		return // the node sets one aside, and then reports the other again
 	}
 	c.On.Before[e.Kind].call(r, e)

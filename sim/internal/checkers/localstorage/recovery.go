@@ -44,6 +44,10 @@ func (c *Checker) checkFlushed(r *logmodel.Replica, end int64) {
 func (c *Checker) checkRecovery(r *logmodel.Replica, x *logmodel.Recovery) {
 	c.checkOnDevice(r)
 	check, n := c.ledger.Compare(judge.I13), len(x.Found)
+	if c.HasTwins(r) { // only a copy of its disks explains that
+		check.Fail(r.Safety("P8"), r.Node.LastEnd(), "broker %d has %s in two log directories",
+			r.Node.ID, r.Partition.ID)
+	}
 	if n > 0 && x.Found[n-1].Next != x.End && x.Bad != "" {
 		check.Fail(r.Safety("P8"), r.Node.LastEnd(), "broker %d opened %s with its end at %d, "+
 			"but %s", r.Node.ID, r.Partition.ID, x.End, x.Bad)
