@@ -47,6 +47,8 @@ func (c *Checker) checkSequence(r *logmodel.Replica, _ *event.Event) {
 			noteUnknownProducer(r.Partition, b, b.Base)
 		}
 		return
+	case !isWriter && check.Waives(judge.ProducerExpired, b.AfterExpiry):
+		return // by its leader's clock
 	case check.Waives(judge.ProducerUnknown, b.Stranger && (a.Gone || a.Next <= r.Partition.Start)):
 		// its leader's log was begun after a, or compaction had taken all of the producer from it,
 		// and a truncation what came later

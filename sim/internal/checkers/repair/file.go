@@ -2,6 +2,7 @@ package repair
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"path"
 	"slices"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/raft"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/sim/cluster"
 	"github.com/lockstep/lockstep/sim/internal/harm"
@@ -48,6 +50,9 @@ func (f *File) ExpectReport(damage string, was []byte) {
 	isIgnored := path.Base(f.Path) == "quorum-state" && damage == schedule.FlippedBit ||
 		f.Path == raft.MetadataDir+"/leader-epoch-checkpoint" ||
 		path.Ext(f.Path) == ".checkpoint" && damage == schedule.FlippedBit
+	if path.Base(f.Path) == "quorum-state" && damage == schedule.OlderVersion {
+		isValid = !f.isBehindTheLog(content)
+	}
 	skipsChecks := func(a buggify.Armed) bool {
 		return a.Site == buggify.DistrustClean || a.Site == buggify.DistrustEpochs
 	}
@@ -59,6 +64,15 @@ func (f *File) ExpectReport(damage string, was []byte) {
 	f.isSilent = func() bool {
 		return f.Node.Incarnation == next && wasRead() && f.Harm.FoundIn == 0
 	}
+}
+
+// isBehindTheLog reports whether the metadata log has a later epoch than a quorum-state. Nothing
+// else shows a node that the file is outdated.
+func (f *File) isBehindTheLog(quorumState []byte) bool {
+	var state struct{ LeaderEpoch int32 }
+	epochs, _ := storage.ParseEpochs(f.Disk.Peek(raft.MetadataDir + "/" + storage.EpochFile))
+	return json.Unmarshal(quorumState, &state) != nil ||
+		len(epochs) > 0 && epochs[len(epochs)-1].Epoch > state.LeaderEpoch
 }
 
 // LogsRepaired returns a condition that holds when the node's logs are whole, or the check failed.
