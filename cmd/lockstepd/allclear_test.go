@@ -145,7 +145,8 @@ func TestFormatInventsNoIDForAnExistingCluster(t *testing.T) {
 	}
 	meta := filepath.Join(last.data(), "meta.properties")
 	last.terminate()
-	mustSucceed(t, os.Remove(meta))
+	saved := filepath.Join(last.data(), "metadata-committed-offset") // it has the ids too
+	mustSucceed(t, os.Remove(meta), os.Remove(saved))
 	format(exitOK, "Formatted", "--ignore-formatted") // the others have the derived id
 	mustSucceed(t, os.Remove(meta))
 	for _, p := range nodes[:2] {
