@@ -38,16 +38,19 @@ func (p program) element(out string) string {
 }
 
 // septets returns a text with seven bits of data in each character, which is 12 % shorter than
-// base64. An HTML parser changes NUL and CR, "<" could end the element, and tools convert line
-// ends. These characters get an eighth bit, which src/septets.ts ignores.
+// base64. An HTML parser changes NUL and CR, and tools convert line ends. A "/" or "!" after "<"
+// could end the element or begin a comment. These characters get an eighth bit, which
+// src/septets.ts ignores.
 func septets(data string) string {
 	var text strings.Builder
+	var last rune
 	write := func(bits uint) {
 		r := rune(bits & 0x7f)
-		if strings.ContainsRune("\x00\r\n<", r) {
+		if strings.ContainsRune("\x00\r\n", r) || last == '<' && (r == '/' || r == '!') {
 			r |= 0x80
 		}
 		text.WriteRune(r)
+		last = r
 	}
 	var bits, count uint
 	for _, b := range []byte(data) {
