@@ -59,9 +59,11 @@ func (r *epochRun) add(batches []byte) error {
 
 // checkLastEpoch compares the log with quorum-state, which has each epoch before the log has. With
 // an epoch that is too high the node would win elections, and not every record has epochTag.
+// Only a forced recovery writes its snapshot before quorum-state.
 func (o *opening) checkLastEpoch() error {
-	last, e := o.log.LatestEpoch(), o.election
-	if last <= max(e.epoch, o.found.id.Epoch) || e.memory != remembers || o.fileVersion < 0 ||
+	last, e := max(o.log.LatestEpoch(), o.found.id.Epoch), o.election
+	isForced := last == o.found.id.Epoch && last%recoveryEpochs == 0
+	if last <= e.epoch || isForced || e.memory != remembers || o.fileVersion < 0 ||
 		!hasOtherVoters(&o.cfg, o.votersThen) {
 		return nil
 	}
