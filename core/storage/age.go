@@ -14,7 +14,7 @@ func (s *segment) learnFirst(done func(error)) {
 	}
 	file := s.reader()
 	file.Retain()
-	readHeader(file, func(h record.Header, bad, err error) {
+	readHeader(file, 0, func(h record.Header, bad, err error) {
 		if file.Close(); err == nil && bad == nil {
 			s.hasFirst, s.firstTimestamp = true, h.MaxTimestamp
 		}

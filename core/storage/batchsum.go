@@ -42,6 +42,11 @@ func (s batchSum) pack() int64 {
 
 func unpackBatchSum(v int64) batchSum { return batchSum{v >> 32, uint32(v)} }
 
+// mayHaveOutdatedRuns reports whether the sum has yet to decide on batches that contradict the log's
+// epochs. An earlier version of the file can begin with the same CRC, if a producer has retried that
+// batch after a truncation.
+func (s *segment) mayHaveOutdatedRuns() bool { return s.sums.batches.size > 0 && !s.hasOddEpochs }
+
 // sumCheck compares all batches of a file, in order, with a segment's batchSum.
 type sumCheck struct {
 	size       int64 // of the segment; -1: it is changing, and nothing is compared

@@ -181,3 +181,25 @@ func TestAWidenedRepairKeepsNoBatchOfASegmentWithAWrongSum(t *testing.T) {
 		t.Errorf("the ranges are %+v", r.ranges)
 	}
 }
+
+func TestReadsAcceptARunOfOddEpochsOnlyIfTheSumConfirmsIt(t *testing.T) {
+	const epochByte = 15
+	for _, isOutdated := range []bool{true, false} {
+		s := newSummed(t, func(*summed) {})
+		s.reopen()
+		if isOutdated {
+			s.flip(5, epochByte, 4)
+			s.flip(6, epochByte, 4)
+			s.flip(7, epochByte, 4)
+		} else { // as old versions of Kafka could leave them
+			s.l.epochs.entries = append(s.l.epochs.entries, EpochEntry{s.l.LatestEpoch() + 4, 40})
+		}
+		r := ReadRequest{Offset: 40, MaxBytes: 1000, UpTo: 57, ForConsumer: true}
+		_, first := s.read(s.l, r)
+		s.sleep(time.Second)
+		_, second := s.read(s.l, r)
+		if !errors.Is(first, ErrCorrupt) || errors.Is(second, ErrCorrupt) != isOutdated {
+			t.Errorf("outdated=%t: the reads have the errors %v and %v", isOutdated, first, second)
+		}
+	}
+}

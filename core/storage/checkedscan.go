@@ -40,7 +40,7 @@ func (l *Log) checkOf(g *segment, next int64) *SegmentCheck {
 		end = math.MaxInt64 // the file still has the truncated batches
 	}
 	c := NewSegmentCheck(next, end, l.Epochs())
-	c.identity = g.identity()
+	c.identity, c.rejectsRuns = g.identity(), g.mayHaveOutdatedRuns()
 	return c
 }
 

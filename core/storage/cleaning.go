@@ -265,7 +265,7 @@ func (w *groupWriter) write(next func(error)) {
 	}
 	for rest := out; len(rest) > 0; {
 		b, after, _ := record.Parse(rest)
-		w.made.add(b, w.log.config.IndexIntervalBytes)
+		w.add(b)
 		w.log.emitBatch(event.BatchRetained, b.LeaderEpoch(), b.BaseOffset(), b.NextOffset()-b.BaseOffset(), b)
 		rest = after
 	}

@@ -1,15 +1,18 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
 	"hash/crc32"
+	"math"
 	"math/bits"
 
 	"github.com/lockstep/lockstep/core/record"
 )
 
 // A file with the name of a segment may hold valid batches of another log, or of the time before a
-// compaction. Its first batch or its size shows that, and all of it then counts as corrupt.
+// compaction. Its first batch, its last batch or its size shows that, and all of it then counts as
+// corrupt.
 
 var errForeign = fmt.Errorf("%w: the file is not the one that the log has written", ErrCorrupt)
 
@@ -53,7 +56,7 @@ func (l *Log) checkIdentity(g *segment, done func(error)) {
 		done(nil)
 		return
 	}
-	readHeader(g.file, func(h record.Header, bad, err error) {
+	readHeader(g.file, 0, func(h record.Header, bad, err error) {
 		if err != nil || bad != nil || g.file == nil || !g.identity().rejects(h.CRC, 0) {
 			done(err)
 			return
@@ -64,6 +67,45 @@ func (l *Log) checkIdentity(g *segment, done func(error)) {
 			return false
 		}
 		j.walk(g, walkOptions(l, g, g.size, NoEnd), visit, func(error) { done(nil) })
+	})
+}
+
+// lastBatch has the size and the CRC of a segment's last batch. Zero means that they are not known.
+//
+// Two versions of a compacted segment can have the same size and first batch, if the records have
+// one size and each compaction removes as many as it takes from the next segment.
+type lastBatch batchSum
+
+var errOtherVersion = errors.New("it ends with another batch than the log has written")
+
+// compareLastBatch reads one header of a rewritten segment at the start. The replica could
+// otherwise lead with an earlier version, or compact it, before the scrubber compares its sum.
+func (r *logReader) compareLastBatch(i int, done func(error)) {
+	l, g, found := r.log, r.all[i], &r.found.Segments[i]
+	want := g.sums.lastBatch
+	if want.size == 0 || want.size > g.size || found.IsShort || found.IsOther {
+		done(nil)
+		return
+	}
+	readHeader(g.file, g.size-want.size, func(h record.Header, bad, err error) {
+		if err != nil || bad == nil && h.CRC == want.hash {
+			done(err)
+			return
+		}
+		endsWithOther := false
+		visit := func(s *Span) bool { // the header may be corrupt instead
+			endsWithOther = s.Kind == SpanValid && s.Header.CRC != want.hash
+			return true
+		}
+		o := walkOptions(l, g, g.size, NoEnd)
+		o.CompactedBelow, o.largest = math.MaxInt64, 0
+		r.walk(g, o, visit, func(err error) {
+			if r.suspects = append(r.suspects, g); endsWithOther {
+				g.isForeign, found.IsOther = true, true
+				l.reportFile(l.pathOf(g.base, logSuffix), errOtherVersion)
+			}
+			done(err)
+		})
 	})
 }
 

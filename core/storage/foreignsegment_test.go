@@ -93,3 +93,44 @@ func TestBatchesAfterTheSizeAtTheShutdownAreNotTheLogs(t *testing.T) {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
 }
+
+// The second compaction removes a batch of the segment, and takes one of the same size from the next.
+func TestAStartKnowsAnEarlierVersionOfACompactedSegmentWithItsSizeAndFirstBatch(t *testing.T) {
+	for _, damage := range []string{"none", "earlier version", "a bit of the last CRC"} {
+		s := &summed{rotting: &rotting{node: newNode(t, 1)}}
+		s.m = s.smallManager()
+		s.l = s.smallLog(s.m)
+		s.configure()
+		compact := func(records ...kv) []byte {
+			for _, r := range records {
+				s.put(s.l, r)
+			}
+			s.roll(s.l)
+			s.clean(s.l)
+			return bytes.Clone(s.disk.Peek(s.l.pathOf(0, logSuffix)))
+		}
+		earlier := compact(put("a", "1"), put("b", "1"), put("b", "2"))
+		file := compact(put("b", "3"))
+		if len(earlier) != len(file) || bytes.Equal(earlier, file) {
+			t.Fatalf("the versions have %d and %d bytes", len(earlier), len(file))
+		}
+		var want []OffsetRange
+		switch damage {
+		case "earlier version":
+			file, want = earlier, []OffsetRange{{0, 4}}
+		case "a bit of the last CRC":
+			file[len(file)/2+18] ^= 1
+			want = []OffsetRange{{1, 4}}
+		}
+		s.must("shutdown", s.m.Shutdown)
+		s.disk.Overwrite(s.l.pathOf(0, logSuffix), file)
+		s.m = s.smallManager()
+		s.l = s.m.Get(testPartition)
+		s.configure()
+		_, err := s.read(s.l, ReadRequest{Offset: 2, MaxBytes: 1000, UpTo: 4, ForConsumer: true})
+		s.sleep(time.Second)
+		if got := s.l.CorruptRanges(); !slices.Equal(got, want) || (err == nil) != (want == nil) {
+			t.Errorf("%s: the read has the error %v, and %v are corrupt, want %v", damage, err, got, want)
+		}
+	}
+}

@@ -66,6 +66,8 @@ type inspection struct {
 	isCompacted bool
 	size        int64 // of what was written when the inspection began
 
+	hasOddEpochs bool // a valid batch contradicts the log's epochs
+
 	sum     sumCheck
 	found   []corruptRange
 	indexed int   // entries of the offset index that point at a batch
@@ -94,12 +96,18 @@ func inspect(l *Log, g *segment, done func(isComplete bool)) {
 		func(next func(error)) { l.withIndex(g, x.step(next)) },
 		func(next func(error)) { x.walk(g, o, x.visit, next) },
 		func(next func(error)) {
-			if x.sum.differs() {
+			if x.hasOtherBatches() {
 				all := corruptRange{from: g.base, to: o.End, end: x.size, why: errOtherBatches}
 				x.found = []corruptRange{all}
 			}
 			x.conclude(next)
 		})
+}
+
+// hasOtherBatches reports whether even the valid batches are not the log's. If some are corrupt, the
+// sum cannot confirm the odd epochs of the others.
+func (x *inspection) hasOtherBatches() bool {
+	return x.sum.differs() || x.hasOddEpochs && len(x.found) > 0 && x.seg.mayHaveOutdatedRuns()
 }
 
 func (x *inspection) visit(s *Span) bool {
@@ -113,6 +121,9 @@ func (x *inspection) visit(s *Span) bool {
 		x.indexed++
 	}
 	first, epoch := x.log.epochs.earliest(), s.Header.LeaderEpoch
+	if s.Kind == SpanValid && contradicts(epoch, x.log.epochs.epochAt(s.To-1)) {
+		x.hasOddEpochs = true
+	}
 	switch {
 	case s.From >= first.Start:
 	case s.Kind != SpanValid:
@@ -166,6 +177,9 @@ func (x *inspection) conclude(done func(error)) {
 	if x.isCompacted != l.config.Compact || hasFailed {
 		done(errAbandoned)
 		return
+	}
+	if x.hasOddEpochs && len(x.found) == 0 && !g.hasOddEpochs {
+		g.hasOddEpochs, l.rewriter.isUncleanable = true, false
 	}
 	l.corruption.set(g, x.found)
 	x.restoreEarlyEpochs()

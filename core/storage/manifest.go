@@ -34,7 +34,7 @@ const manifestVersion = 0
 // removableEntry stands in the place of an epoch, before manifest.removable. An entry of 0 comes
 // first and stands for manifest.hasGap: release 1.5.0 writes none, and reads it without effect.
 // A negative entry has the negated flags, and manifest.removable follows it even if that is 0.
-// With hasBatchSums, an entry for each segment lies between the two.
+// With hasBatchSums, two entries for each segment lie between the two.
 const removableEntry = -2
 
 // manifestFlags are the bits of such an entry.
@@ -75,6 +75,7 @@ type segmentSums struct {
 	index, times, aborted uint32
 	snapshot              uint32 // of the producer snapshot at the segment's base
 	batches               batchSum
+	lastBatch             lastBatch // only of a segment that a compaction or a repair has written
 }
 
 // checksum is not zero for an empty file, which also stands for a missing transaction index.
@@ -133,7 +134,8 @@ func (m *manifest) marshal(p event.Partition) []byte {
 		put(removableEntry, -int64(flags))
 	}
 	for i := 0; flags&hasBatchSums != 0 && i < len(m.segments); i++ {
-		put(removableEntry, m.segments[i].sums.batches.pack())
+		sums := &m.segments[i].sums
+		put(removableEntry, sums.batches.pack(), removableEntry, batchSum(sums.lastBatch).pack())
 	}
 	if m.removable > 0 || flags != 0 {
 		put(removableEntry, m.removable)
@@ -167,7 +169,7 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 	for n := next(); n > 0 && err == nil; n-- {
 		m.segments = append(m.segments, description{
 			base: next(), size: next(), maxTimestamp: next(), maxTimestampOffset: next(),
-			sums: segmentSums{sum(), sum(), sum(), sum(), sum(), batchSum{}},
+			sums: segmentSums{sum(), sum(), sum(), sum(), sum(), batchSum{}, lastBatch{}},
 		})
 	}
 	for len(b) > 0 {
@@ -179,6 +181,8 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 			for i := 0; m.flags&hasBatchSums != 0 && i < len(m.segments); i++ {
 				next() // removableEntry
 				m.segments[i].sums.batches = unpackBatchSum(next())
+				next()
+				m.segments[i].sums.lastBatch = lastBatch(unpackBatchSum(next()))
 			}
 		default:
 			m.removable, m.hasGap = offset, m.hasGap || offset == 0 && m.flags == 0

@@ -262,10 +262,12 @@ func (r *logReader) openSegments(next func(error)) {
 			return
 		}
 		l.env.Disk.Open(l.pathOf(g.base, logSuffix), func(f disk.File, size int64, err error) {
-			if err == nil {
-				r.addSegment(g, f, size)
+			if err != nil {
+				next(err)
+				return
 			}
-			next(err)
+			r.addSegment(g, f, size)
+			r.compareLastBatch(i, next)
 		})
 	}, next)
 }
@@ -302,7 +304,7 @@ func (r *logReader) addSegment(g *segment, f disk.File, size int64) {
 	r.found.Segments = append(r.found.Segments, recovery.Segment{
 		Base: recovery.Offset(g.base), Size: recovery.Size(g.size),
 		IsListed: d != nil, IsDescribed: g.isDescribed, IsMissing: isMissing,
-		IsShort: size < g.size, IsLong: size > g.size,
+		IsShort: size < g.size, IsOther: size > g.size,
 		LacksIndex: !r.names.has(fileName(g.base, indexSuffix)) ||
 			!r.names.has(fileName(g.base, timeIndexSuffix)),
 	})
@@ -326,7 +328,7 @@ func (r *logReader) readFirstBatch(next func(error)) {
 		next(nil)
 		return
 	}
-	readHeader(r.all[0].file, func(h record.Header, bad, err error) {
+	readHeader(r.all[0].file, 0, func(h record.Header, bad, err error) {
 		r.found.BeginsWithoutEpoch = bad == nil && h.LeaderEpoch < 0
 		r.scope = recovery.Survey(&r.found)
 		next(err)
@@ -368,7 +370,7 @@ func (r *logReader) readLastTime(g *segment, done func(isValid bool, err error))
 		if size < timeEntrySize || size%timeEntrySize != 0 {
 			f.Close()
 			// Messages of version 0 have no timestamps, so their time index is empty.
-			readHeader(g.file, func(h record.Header, bad, err error) {
+			readHeader(g.file, 0, func(h record.Header, bad, err error) {
 				done(bad == nil && size == 0 && h.IsLegacy() && h.MaxTimestamp < 0, err)
 			})
 			return

@@ -205,8 +205,9 @@ func (r *repair) write(done func(error)) {
 	})
 }
 
-// compareSum has the next attempt replace all batches if those that seemed valid were not. The new
-// segment's sum would confirm them. A copy that is compacted differently has another size.
+// compareSum has the next attempt replace all batches if the sum contradicts the batches that seemed
+// valid. The new segment's sum would otherwise confirm them. A copy that is compacted differently
+// has another size.
 func (r *repair) compareSum(done func(error)) {
 	if g := r.seg; r.sum.differs() && len(r.ranges) > 0 && !g.repairsWhole && g.certain() > 0 {
 		g.repairsWhole, g.hasWrongSum, g.postponements = true, true, 0
@@ -344,7 +345,7 @@ func (r *repair) append(batches []byte, done func(error)) {
 	pos := r.made.size
 	for rest := batches; len(rest) > 0; {
 		b, after, _ := record.Parse(rest)
-		r.made.add(b, r.log.config.IndexIntervalBytes)
+		r.add(b)
 		h := b.Header()
 		r.sum.add(&h)
 		r.txns.add(b)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
 )
 
@@ -39,6 +40,12 @@ func newReplacement(r *rewrite, old []*segment) replacement {
 
 func (r *replacement) files(suffix string) segmentFiles {
 	return segmentFiles{r.log, r.made.base, suffix}
+}
+
+// add accounts for the next batch of the new segment.
+func (r *replacement) add(b record.Batch) {
+	r.made.add(b, r.log.config.IndexIntervalBytes)
+	r.made.sums.lastBatch = lastBatch{int64(len(b)), b.CRC()}
 }
 
 func (r *replacement) syncDir(done func(error)) { r.log.env.Disk.SyncDir(r.log.dir, done) }

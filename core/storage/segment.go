@@ -48,6 +48,7 @@ type segment struct {
 
 	repairsWhole bool // see recovery.Kept
 	hasWrongSum  bool // that is why; see repair.compareSum
+	hasOddEpochs bool // an inspection has accepted batches that contradict the log's epochs
 
 	corrupt       []corruptRange // in order
 	misplaced     []uint32       // the CRCs of batches whose offsets other replicas contradict

@@ -25,6 +25,8 @@ type SegmentCheck struct {
 	// foreign counts the batches in a row that have this epoch although the log's epochs differ.
 	// Old versions of Kafka wrote such runs, but a flipped bit changes only one batch.
 	foreign int
+	// rejectsRuns: such a run may also be from before a truncation. See inspection.hasOtherBatches.
+	rejectsRuns bool
 
 	allowsLater bool // see AllowLaterEpochs
 	isLater     bool // the last batch has such an epoch, and no successor has contradicted it
@@ -61,9 +63,9 @@ func (c *SegmentCheck) Add(b record.Batch) error {
 func (c *SegmentCheck) addHeader(b record.Batch) error {
 	base, epoch := b.BaseOffset(), b.LeaderEpoch()
 	known := c.epochs.epochAt(b.LastOffset())
-	isForeign := epoch != -1 && known >= 0 && epoch != known
+	isForeign := contradicts(epoch, known)
 	c.isLater = c.isLater && epoch >= c.epoch
-	if !isForeign || epoch != c.epoch {
+	if !isForeign || epoch != c.epoch || c.rejectsRuns {
 		if err := c.End(); err != nil {
 			return err
 		}
@@ -84,6 +86,9 @@ func (c *SegmentCheck) addHeader(b record.Batch) error {
 	c.next, c.epoch, c.followsGap = b.NextOffset(), epoch, base > c.next
 	return nil
 }
+
+// contradicts compares a batch's leader epoch with the one that the log has for its offset.
+func contradicts(epoch, known int32) bool { return epoch != -1 && known >= 0 && epoch != known }
 
 // End validates the last batch of the segment, which has no successor to confirm it.
 func (c *SegmentCheck) End() error {

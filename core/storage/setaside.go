@@ -198,9 +198,9 @@ func (p *opener) copyPiece(g *segment, part *recovery.Run, done func(error)) {
 
 // readHeader reads the header at the beginning of a file. bad says that the file has no readable
 // header of a known version there. A walk or a reader finds out why.
-func readHeader(f disk.File, done func(h record.Header, bad, err error)) {
+func readHeader(f disk.File, pos int64, done func(h record.Header, bad, err error)) {
 	head := make([]byte, record.HeaderSize)
-	f.ReadAt(head, 0, func(n int, err error) {
+	f.ReadAt(head, pos, func(n int, err error) {
 		if isCorruption(err) {
 			done(record.Header{}, err, nil)
 			return

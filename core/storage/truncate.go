@@ -135,7 +135,7 @@ func (t *truncator) dropSegments(offset int64) []*segment {
 func (t *truncator) prepareCut(c *cut) {
 	l := t.log
 	c.seg.seen = sighting{} // new records may fill it to the same size
-	c.seg.sums.batches = batchSum{}
+	c.seg.sums.batches, c.seg.sums.lastBatch = batchSum{}, lastBatch{}
 	if c.seg == l.active && c.pos >= 0 && t.cutInMemory(c.seg, c.offset, c.pos) {
 		return
 	}

@@ -87,7 +87,7 @@ type Segment struct {
 
 	IsListed    bool // the manifest has it
 	IsShort     bool // the file has fewer bytes than its description
-	IsLong      bool // or more
+	IsOther     bool // it has more bytes, or ends with another batch
 	IsDescribed bool // the manifest has it as closed and fsynced
 	IsMissing   bool // only the manifest has it
 	LacksIndex  bool // the offset index or the time index has no file

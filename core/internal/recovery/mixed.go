@@ -27,7 +27,7 @@ func Returned(f *Findings) (indexes []int) {
 
 func hasChanged(g Segment) bool {
 	isForeign := len(g.Runs) > 0 && g.Runs[0].IsForeign
-	return g.IsListed && (g.IsMissing || g.IsShort || g.IsLong || isForeign)
+	return g.IsListed && (g.IsMissing || g.IsShort || g.IsOther || isForeign)
 }
 
 // lastListed is the index of the manifest's last segment, or -1.
