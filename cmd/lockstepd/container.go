@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/disk/osdisk"
 	"github.com/lockstep/lockstep/internal/base/terminal"
 )
 
@@ -101,7 +102,7 @@ func prepareDirectories(node container.Node, arguments string, stderr io.Writer)
 	if m, isLost := lostIdentity(cfg); isLost && m.ClusterID == node.ClusterID {
 		file := filepath.Join(cfg.LogDir, storage.MetaPropertiesFile)
 		fmt.Fprintf(stderr, "warning: %s is lost or corrupt; writing it again\n", file)
-		if err := os.WriteFile(file, storage.MarshalMetaProperties(m), 0o644); err != nil {
+		if err := writeMetaProperties(cfg.LogDir, m); err != nil {
 			return err
 		}
 	}
@@ -146,9 +147,19 @@ func nameCluster(cfg *config.Config, cluster string) error {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return fmt.Errorf("%w: KAFKA_LOG_DIRS has to name a volume that this user (%d) may write to", err, os.Getuid())
 		}
-		if err := os.WriteFile(filepath.Join(dir, storage.MetaPropertiesFile), storage.MarshalMetaProperties(m), 0o644); err != nil {
+		if err := writeMetaProperties(dir, m); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// writeMetaProperties replaces a directory's meta.properties atomically and durably.
+func writeMetaProperties(dir string, m storage.MetaProperties) (err error) {
+	w := newToolWorld()
+	defer w.close()
+	if w.disk, err = osdisk.New(dir, w.loop); err != nil {
+		return err
+	}
+	return w.await(func(done func(error)) { storage.WriteMetaProperties(w.disk, m, done) })
 }

@@ -68,7 +68,8 @@ func TestContainerRestoresALostIdentityWithItsClusterID(t *testing.T) {
 		fmt.Sprintf("KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=127.0.0.1:%d", port),
 	}
 	dir := t.TempDir()
-	for i, id := range []string{"my-cluster-1", ""} {
+	file, link := filepath.Join(dir, "meta.properties"), filepath.Join(t.TempDir(), "link")
+	for i, id := range []string{"my-cluster-1", "", ""} {
 		p := newProc(t, "container", append(variables, "KAFKA_LOG_DIRS="+dir, "CLUSTER_ID="+id)...)
 		p.start()
 		p.awaitLog("Transitioning from RECOVERY to RUNNING")
@@ -76,6 +77,12 @@ func TestContainerRestoresALostIdentityWithItsClusterID(t *testing.T) {
 			p.awaitLog("writing it again")
 		}
 		p.terminate()
-		mustSucceed(t, os.Remove(filepath.Join(dir, "meta.properties")))
+		if mustSucceed(t, os.Remove(file)); i == 1 {
+			write(t, file, "corrupt")
+			mustSucceed(t, os.Link(file, link))
+		}
+	}
+	if old, _ := os.ReadFile(link); string(old) != "corrupt" {
+		t.Error("the container has overwritten the file in place, which a power loss may tear")
 	}
 }
