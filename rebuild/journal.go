@@ -4,7 +4,6 @@ import (
 	"path"
 	"path/filepath"
 
-	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk/datadir"
 )
@@ -35,12 +34,24 @@ func readJournal(r *datadir.Reader, root string, files []datadir.File) (journal,
 	return j, nil
 }
 
-// replayed returns a segment's content after the replay. A segment that has changed since the
-// journal was written stays as it is: a power loss takes no older bytes.
-func (j journal) replayed(segment string, content []byte, epochs []storage.EpochEntry) []byte {
+// replayed returns a segment's content after the replay. The replay skips a segment that has
+// changed since the journal was written: a power loss takes no older bytes.
+func (j journal) replayed(
+	segment string, content []byte, epochs []storage.EpochEntry,
+) (_ []byte, isSkipped bool) {
 	all := j[segment]
-	if len(all) == 0 || all[0].pos > int64(len(content)) || isRewritten(content, all, epochs) {
-		return content
+	if len(all) == 0 {
+		return content, false
+	}
+	entries := func(yield func(int64, []byte) bool) {
+		for _, w := range all {
+			if !yield(w.pos, w.bytes) {
+				return
+			}
+		}
+	}
+	if all[0].pos > int64(len(content)) || storage.IsRewritten(content, entries, epochs) {
+		return content, true
 	}
 	for _, w := range all {
 		if lacks := w.pos + int64(len(w.bytes)) - int64(len(content)); lacks > 0 {
@@ -48,51 +59,5 @@ func (j journal) replayed(segment string, content []byte, epochs []storage.Epoch
 		}
 		copy(content[w.pos:], w.bytes)
 	}
-	return content
-}
-
-// isRewritten tells other records from corruption as a broker does: by the batches that have the
-// first and the last byte that is neither the journal's nor a zero.
-func isRewritten(content []byte, all []journaled, epochs []storage.EpochEntry) bool {
-	first, last, entry := int64(-1), int64(-1), journaled{}
-	for _, w := range all {
-		for pos := w.pos; pos < min(w.pos+int64(len(w.bytes)), int64(len(content))); pos++ {
-			if b := content[pos]; b == 0 || b == w.bytes[pos-w.pos] {
-				continue
-			}
-			if last = pos; first < 0 {
-				first, entry = pos, w
-			}
-		}
-	}
-	if first < 0 {
-		return false
-	}
-	b, at, from := validBatchAt(content, first)
-	if b == nil {
-		return false
-	}
-	if at < entry.pos || !storage.IsCorruptCopy(b, entry.bytes[at-entry.pos:], from, epochs) {
-		return true
-	}
-	b, lastAt, _ := validBatchAt(content, last)
-	return b != nil && lastAt != at
-}
-
-// validBatchAt returns the batch that has a position, where it begins, and the offset at which the
-// batch before it ends. It returns nil for a corrupt batch.
-func validBatchAt(content []byte, pos int64) (_ record.Batch, at, from int64) {
-	for {
-		b, _, err := record.Parse(content[at:])
-		switch {
-		case err != nil:
-			return nil, 0, 0
-		case at+int64(len(b)) <= pos:
-			at, from = at+int64(len(b)), b.NextOffset()
-		case b.CheckCRC():
-			return b, at, from
-		default:
-			return nil, 0, 0
-		}
-	}
+	return content, false
 }

@@ -56,12 +56,18 @@ func TestJournalMendsCorruptionAndLeavesOtherRecords(t *testing.T) {
 		"other record":       {batch(1, 0, "x"), false},
 	} {
 		want := slices.Concat(first, c.found)
-		got := j.replayed("s", slices.Clone(want), []storage.EpochEntry{{Epoch: 2, Start: 1}})
+		got, isSkipped := j.replayed("s", slices.Clone(want), []storage.EpochEntry{{Epoch: 2, Start: 1}})
 		if c.isReplayed {
 			want = slices.Concat(first, tail)
 		}
-		if !bytes.Equal(got, want) {
-			t.Errorf("%s: got %x, want %x", name, got, want)
+		if !bytes.Equal(got, want) || isSkipped == c.isReplayed {
+			t.Errorf("%s: got %x, want %x; skipped: %t", name, got, want, isSkipped)
 		}
+	}
+	// The batch after the journal's last confirms an epoch that the checkpoint lacks.
+	j = journal{"s": {{int64(len(first)), batch(1, 0, "b")}}}
+	newer := slices.Concat(first, batch(1, 1, "b"), batch(2, 1, "c"))
+	if _, isSkipped := j.replayed("s", newer, nil); !isSkipped {
+		t.Error("the journal has replaced a batch of a later epoch")
 	}
 }

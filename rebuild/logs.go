@@ -25,6 +25,8 @@ type logCopy struct {
 
 	bases      []int64 // of its segments
 	localStart int64   // above history.start if older records are in the remote store
+
+	isJournalSkipped bool // for its last segment
 }
 
 // readLogs looks at all logs of a log directory.
@@ -100,7 +102,7 @@ func (l *logCopy) read(r *datadir.Reader, j journal, bases []int64, start int64)
 	if err != nil {
 		return err
 	}
-	b = j.replayed(filepath.Base(l.path)+"/"+segmentName(last), b, epochs)
+	b, l.isJournalSkipped = j.replayed(filepath.Base(l.path)+"/"+segmentName(last), b, epochs)
 	end := last
 	for len(b) > 0 {
 		batch, rest, err := record.Parse(b)

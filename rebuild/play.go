@@ -148,7 +148,7 @@ func (c *Cluster) partitionsAfter(now *cluster.Cluster) (partitions []Partition)
 		for _, r := range c.logs[was.Key()] {
 			h := &r.history
 			has := Replica{r.node, r.path, h.start, h.end, h.lastEpoch(), r.committed, r.damaged,
-				r.localStart - h.start}
+				r.localStart - h.start, r.isJournalSkipped}
 			p.Before = append(p.Before, has)
 		}
 		var reg *metadata.Partition

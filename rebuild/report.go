@@ -56,6 +56,9 @@ type Replica struct {
 	Damaged   int64  `json:"damaged"`   // bytes at its end that are no whole records
 	// Remote counts the offsets from Start on that are in the remote store and not in the copy.
 	Remote int64 `json:"remote,omitempty"`
+	// JournalSkipped: the start does not replay the journal to its last segment, which has changed
+	// since the journal was written.
+	JournalSkipped bool `json:"journalSkipped,omitempty"`
 }
 
 // Leader is the leader of a partition after the start, and what it has. Node is -1 if there is

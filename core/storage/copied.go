@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"iter"
+
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/journal"
 )
@@ -34,6 +36,14 @@ func ParseOffsets(b []byte) (map[event.Partition]int64, error) {
 // that order too. A segment's name is relative to the log directory.
 func ParseJournal(name string, content []byte, visit func(segment string, pos int64, b []byte)) {
 	journal.Visit(name, content, visit)
+}
+
+// IsRewritten reports whether a start would skip a segment's journal entries, because the segment
+// has other records in their place. entries are by position, and epochs is the log's checkpoint.
+func IsRewritten(content []byte, entries iter.Seq2[int64, []byte], epochs []EpochEntry) (yes bool) {
+	readEpochs := func(done func([]EpochEntry)) { done(epochs) }
+	isRewritten(journal.InMemory(content, entries), readEpochs, func(is bool, _ error) { yes = is })
+	return yes
 }
 
 // ParseEpochs reads leader-epoch-checkpoint.

@@ -142,9 +142,18 @@ func (d *LogDir) readManifestOf(t *journal.Target, done func(manifest, error)) {
 	})
 }
 
+func (d *LogDir) isRewritten(t *journal.Target, done func(bool, error)) {
+	isRewritten(t, func(done func([]EpochEntry)) {
+		ReadFile(d.Disk(), path.Dir(t.Name)+"/"+epochFile, func(content []byte, _ error) {
+			epochs, _ := parseEpochs(content) // no evidence if it is missing or corrupt
+			done(epochs)
+		})
+	}, done)
+}
+
 // isRewritten reports whether a segment differs from the journal in a way that corruption does not
 // explain: in a valid batch that is no corrupt copy of the journal's, or in two valid batches.
-func (d *LogDir) isRewritten(t *journal.Target, done func(bool, error)) {
+func isRewritten(t *journal.Target, readEpochs func(func([]EpochEntry)), done func(bool, error)) {
 	if t.Differs < 0 {
 		done(false, nil)
 		return
@@ -155,11 +164,10 @@ func (d *LogDir) isRewritten(t *journal.Target, done func(bool, error)) {
 			done(false, err)
 			return
 		}
-		ReadFile(d.Disk(), path.Dir(t.Name)+"/"+epochFile, func(content []byte, _ error) {
-			epochs, _ := parseEpochs(content) // no evidence if it is missing or corrupt
+		readEpochs(func(epochs []EpochEntry) {
 			journaled, end := t.At(at.pos), at.pos+int64(len(b))
 			switch {
-			case !IsCorruptCopy(b, journaled, at.offset, epochs):
+			case !isCorruptCopy(b, journaled, at.offset, epochs):
 				done(true, nil)
 			case t.LastDiffers >= end:
 				findBatch(t, t.LastDiffers, window, at, func(b record.Batch, _ chainLink, err error) {
@@ -185,12 +193,12 @@ func hasUnknownEpoch(b record.Batch, journaled record.Batch, epochs []EpochEntry
 	return b.LeaderEpoch() != journaled.LeaderEpoch() && !slices.ContainsFunc(epochs, hasIt)
 }
 
-// IsCorruptCopy reports whether a segment's batch with a valid CRC is the first batch of journaled
+// isCorruptCopy reports whether a segment's batch with a valid CRC is the first batch of journaled
 // with a corrupt offset or leader epoch, which the CRC does not cover. The batches before it end
 // at offset from, and epochs is the log's checkpoint.
 //
 // A producer's retry after a truncation is an equal batch too, but it begins a leader epoch.
-func IsCorruptCopy(b record.Batch, journaled []byte, from int64, epochs []EpochEntry) bool {
+func isCorruptCopy(b record.Batch, journaled []byte, from int64, epochs []EpochEntry) bool {
 	want, _, err := record.Parse(journaled)
 	if err != nil || len(want) != len(b) || want.CRC() != b.CRC() || want.BaseOffset() < from {
 		return false

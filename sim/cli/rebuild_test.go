@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/lockstep/lockstep/rebuild"
 )
 
 func TestFoldersThatCannotBeRebuiltAreNamedWithTheCause(t *testing.T) {
@@ -33,5 +35,14 @@ func TestFoldersThatCannotBeRebuiltAreNamedWithTheCause(t *testing.T) {
 		if code != exitUsage || out != "" || !strings.Contains(err, want) {
 			t.Errorf("%q: exit code %d: %s%s", want, code, out, err)
 		}
+	}
+}
+
+func TestRebuildNamesEachLogWhoseJournalIsSkipped(t *testing.T) {
+	var out strings.Builder
+	copies := []rebuild.Replica{{Path: "n1/t-0"}, {Path: "n2/t-0", JournalSkipped: true}}
+	printSkippedJournals(&out, &rebuild.Report{Partitions: []rebuild.Partition{{Before: copies}}})
+	if got := out.String(); !strings.HasPrefix(got, "n2/t-0: ") || strings.Count(got, "\n") != 1 {
+		t.Errorf("got %q", got)
 	}
 }

@@ -24,6 +24,7 @@ func printRebuilt(w io.Writer, r *rebuild.Report, all bool) {
 	_ = nodes.Render()
 	fmt.Fprintln(w)
 	printPartitions(w, r, all)
+	printSkippedJournals(w, r)
 	printLost(w, r)
 	printRemote(w, r)
 	printOffline(w, r)
@@ -86,6 +87,17 @@ func describeCopies(p *rebuild.Partition) string {
 		lines = append(lines, line)
 	}
 	return strings.Join(lines, "\n")
+}
+
+func printSkippedJournals(w io.Writer, r *rebuild.Report) {
+	for i := range r.Partitions {
+		for _, b := range r.Partitions[i].Before {
+			if b.JournalSkipped {
+				fmt.Fprintf(w, "%s: the start skips the journal's records, because the last "+
+					"segment has changed since they were written\n", b.Path)
+			}
+		}
+	}
 }
 
 // printLost says which records the leaders do not have, and where they are.

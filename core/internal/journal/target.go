@@ -3,6 +3,7 @@ package journal
 import (
 	"bytes"
 	"errors"
+	"iter"
 	"path"
 	"slices"
 
@@ -24,6 +25,27 @@ type Target struct {
 
 	writes  []write
 	lacking []write // the writes that the device does not have
+}
+
+// InMemory returns the Target of a file's content. Its File can only be read.
+func InMemory(content []byte, entries iter.Seq2[int64, []byte]) *Target {
+	t := &Target{File: memoryFile{content: content}, Size: int64(len(content)), Differs: -1}
+	for pos, b := range entries {
+		w := write{pos: pos, bytes: b}
+		t.writes = append(t.writes, w)
+		t.compareEntry(w, content[min(pos, t.Size):min(w.end(), t.Size)])
+	}
+	return t
+}
+
+// memoryFile completes a read before ReadAt returns.
+type memoryFile struct {
+	disk.File
+	content []byte
+}
+
+func (f memoryFile) ReadAt(b []byte, pos int64, done func(int, error)) {
+	done(copy(b, f.content[pos:]), nil)
 }
 
 // End is the position after the last entry.
