@@ -95,6 +95,7 @@ var edges = map[string]map[string]string{
 		"hash/crc32": "frames carry one", "math/rand/v2": "the first generation", "path": "names",
 	},
 	"core/internal/recovery": {"core/invariant": "assertions"},
+	"core/internal/tailcopy": {"core/storage": "the result of a copy"},
 	"core/storage": {
 		"core/internal/recovery":   "decides what a start does with a log",
 		"core/internal/statelimit": "counts producers",
@@ -122,11 +123,12 @@ var edges = map[string]map[string]string{
 		kafka + "kbin":            "metadata records are written by hand",
 	},
 	"core/raft": {
-		"core/internal/tagged": "our tagged fields",
-		"core/rules":           "the decisions that a lab replaces",
-		"core/internal/async":  "disk operations in order",
-		"core/buggify":         "names of its sites",
-		"core/env":             "all three seams", "core/event": "elections, commits", "core/invariant": "assertions",
+		"core/internal/tailcopy": "the copy before a truncation",
+		"core/internal/tagged":   "our tagged fields",
+		"core/rules":             "the decisions that a lab replaces",
+		"core/internal/async":    "disk operations in order",
+		"core/buggify":           "names of its sites",
+		"core/env":               "all three seams", "core/event": "elections, commits", "core/invariant": "assertions",
 		"core/record":  "control records: leader change, voters",
 		"core/storage": "the metadata log is a log like any other",
 		"core/wire":    "peers",
@@ -189,6 +191,7 @@ var edges = map[string]map[string]string{
 		kafka + "kmsg":            "requests and responses", kafka + "kerr": "error codes",
 	},
 	"core/replica": {
+		"core/internal/tailcopy":   "the copy before a truncation",
 		"core/internal/async":      "decompression off the loop",
 		"core/internal/statelimit": "admits producers",
 		"core/rules":               "the decisions that a lab replaces",

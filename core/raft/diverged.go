@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/core/storage"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -87,38 +86,27 @@ func (f *fetcher) truncateSafely(leader SnapshotID) {
 	}
 }
 
-// keptTail identifies the records of a finished copy. On a slow disk the copy outlasts the fetch
-// timeout, so the node truncates only when a leader reports the divergence again.
-type keptTail struct {
-	from, end int64
-	lastEpoch int32
-}
-
 // keepTail copies the records from an offset on, and then truncates them if the node still follows
 // the same leader. They are rarely committed, but nothing shows that: voters that return to old
 // snapshots of their disks hold an ordinary election.
 func (f *fetcher) keepTail(from int64) {
 	n, generation := f.n, f.generation
-	tail := keptTail{from, n.log.LogEndOffset(), n.lastEpoch()}
-	if from >= tail.end || f.kept == tail {
+	if from >= n.log.LogEndOffset() || f.kept.Covers(n.log, from) {
 		f.truncate(from)
 		return
 	}
 	f.truncating = true // no fetch meanwhile
-	n.log.CopyTail(from, n.cfg.LogConfig.TruncatedMaxBytes, func(c storage.TailCopy, err error) {
+	f.kept.Start(n.log, from, n.cfg.LogConfig.TruncatedMaxBytes, func(err error) {
 		n.step(func() {
 			f.truncating = false
 			if n.isLogError(err) {
 				n.fail(err)
 				return
 			}
-			if c.Path != "" && err == nil {
+			if c := f.kept.Result; c.Path != "" {
 				n.env.Event.Emit(&event.Event{Kind: event.MetadataSetAside, Peer: -1,
 					Partition: event.MetadataPartition, TopicID: metadataTopicID,
 					Epoch: n.election.epoch, Offset: from, Len: c.Records, Note: c.Path})
-			}
-			if err == nil {
-				f.kept = tail
 			}
 			if err == nil && generation == f.generation {
 				f.truncate(from)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/tailcopy"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/wire"
@@ -34,7 +35,7 @@ type fetcher struct {
 	sentAt      scheduler.Instant
 
 	truncating  bool
-	kept        keptTail
+	kept        tailcopy.Copy
 	truncations int   // so far
 	leaderHW    int64 // latest high watermark that the leader told
 	download    *download

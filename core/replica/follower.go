@@ -6,6 +6,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/tailcopy"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
@@ -51,7 +52,7 @@ type following struct {
 
 	isEndChecked bool // see checkEnd
 
-	copy     tailCopy
+	copy     tailcopy.Copy
 	restores int // counts the calls of restore
 }
 
@@ -108,7 +109,7 @@ func (p *Partition) becomeFollower(reg *metadata.Partition) {
 // leader and is still writing would be overtaken.
 func (f *following) isReady() bool {
 	p := f.p
-	return f.state == fetching && !f.copy.running && !p.held && p.isOnline() && p.log.NextOffset() == p.log.LogEndOffset()
+	return f.state == fetching && !f.copy.IsRunning && !p.held && p.isOnline() && p.log.NextOffset() == p.log.LogEndOffset()
 }
 
 // position is where to go on. The last fetched epoch always comes from the log: remembered from the last response it would

@@ -4,22 +4,12 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/tailcopy"
 	"github.com/lockstep/lockstep/core/metadata"
-	"github.com/lockstep/lockstep/core/storage"
 )
 
 // A follower that has to truncate committed records may hold their last copy: its leader was
 // elected without them. It copies them first.
-
-// tailCopy is what a follower knows of the copy of its log's tail.
-type tailCopy struct {
-	running bool
-	// The durable copy: of which log, and which part of it.
-	log       *storage.Log
-	from, end int64
-	lastEpoch int32
-	result    storage.TailCopy
-}
 
 // mayDrop reports whether the follower may drop its records from offset on now. If not, it copies
 // them and fetches again, and the leader repeats its response.
@@ -33,21 +23,15 @@ func (f *following) mayDrop(offset int64) bool {
 	if offset >= end || offset >= log.HighWatermark() && !p.missedUncleanElection() {
 		return true
 	}
-	if c.running {
+	if c.IsRunning {
 		return false
 	}
-	if c.log == log && c.from <= offset && c.end == end && c.lastEpoch == log.EpochAt(end-1) {
+	if c.Covers(log, offset) {
 		f.reportCopy(offset)
 		return true
 	}
-	*c = tailCopy{running: true, from: offset, end: end, lastEpoch: log.EpochAt(end - 1)}
+	c.Start(log, offset, log.Config().TruncatedMaxBytes, func(error) { f.changed() })
 	f.changed()
-	log.CopyTail(offset, log.Config().TruncatedMaxBytes, func(result storage.TailCopy, err error) {
-		if c.running = false; err == nil {
-			c.log, c.result = log, result
-		}
-		f.changed()
-	})
 	return false
 }
 
@@ -86,8 +70,8 @@ func (p *Partition) missedUncleanElection() bool {
 
 // reportCopy warns of a truncation that is about to happen.
 func (f *following) reportCopy(offset int64) {
-	p, result := f.p, f.copy.result
-	f.copy = tailCopy{}
+	p, result := f.p, f.copy.Result
+	f.copy = tailcopy.Copy{}
 	note := fmt.Sprintf("%d records are copied to %s; delete that file when they are not needed",
 		result.Records, result.Path)
 	if result.Path == "" {
