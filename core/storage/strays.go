@@ -129,25 +129,31 @@ func (m *Manager) StrayDir(p event.Partition, topicID [16]byte) *LogDir {
 
 // moveToStray sets aside a log that no partition uses.
 func (m *Manager) moveToStray(l *Log, done func(error)) {
-	d := l.home
-	s := &stray{home: d, name: m.strayName(l), key: strayKey{l.topicID, l.partition.Index}}
-	size := l.Size()
+	d, size := l.home, l.Size()
 	m.leaving = append(m.leaving, l)
-	steps(func(err error) {
+	checkpoint := func(s *stray, next func(error)) { s.saved = l.saved(); d.save(next) }
+	m.makeStray(l, l.topicID, checkpoint, func(s *stray, err error) {
 		m.leaving = slices.DeleteFunc(m.leaving, func(other *Log) bool { return other == l })
-		if d.onError(err); err == nil {
+		if err == nil {
 			d.env.Event.Emit(&event.Event{
-				Kind: event.LogSetAside, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1, Offset: l.written, Len: size, Note: d.Path + "/" + s.name,
+				Kind: event.LogSetAside, Partition: l.partition, TopicID: l.topicID, Peer: -1, Epoch: -1,
+				Offset: l.written, Len: size, Note: d.Path + "/" + s.name,
 			})
 		}
 		done(err)
-	},
+	})
+}
+
+// makeStray closes a log, runs prepare, and renames the log's directory. A partition of topicID
+// may take the stray back, unless that id is zero.
+func (m *Manager) makeStray(
+	l *Log, topicID [16]byte, prepare func(*stray, func(error)), done func(*stray, error),
+) {
+	d := l.home
+	s := &stray{home: d, name: m.strayName(l), key: strayKey{topicID, l.partition.Index}}
+	steps(func(err error) { d.onError(err); done(s, err) },
 		l.Close,
-		func(next func(error)) {
-			s.saved = l.saved()
-			m.strays.add(s)
-			d.save(next)
-		},
+		func(next func(error)) { m.strays.add(s); prepare(s, next) },
 		func(next func(error)) { d.Disk().Rename(l.dir, s.name, next) },
 		func(next func(error)) { d.Disk().SyncDir(".", next) })
 }

@@ -83,19 +83,18 @@ func (m *Manager) setTwinAside(l *Log, done func()) {
 	if l.segments.first().base < kept.segments.first().base {
 		kept.manifest.hasLostFirst = true
 	}
-	s := &stray{home: d, name: m.strayName(l)}
-	steps(func(err error) {
-		if d.onError(err); err == nil {
+	removeID := func(_ *stray, done func(error)) {
+		steps(done,
+			func(next func(error)) { removeFile(d.Disk(), l.path(partitionMetadataFile), next) },
+			func(next func(error)) { d.Disk().SyncDir(l.dir, next) })
+	}
+	m.makeStray(l, [16]byte{}, removeID, func(s *stray, err error) {
+		if err == nil {
 			reportFile(d.env, l.partition, path.Join(d.Path, l.dir), fmt.Errorf(
 				"%s has this log too, up to offset %d. This one ends at %d, and is set aside as %s",
 				kept.home.Path, kept.next, l.next, s.name))
 			emitRecovered(kept, 0) // the last such event may be the other twin's
 		}
 		done()
-	},
-		l.Close,
-		func(next func(error)) { removeFile(d.Disk(), l.path(partitionMetadataFile), next) },
-		func(next func(error)) { d.Disk().SyncDir(l.dir, next) },
-		func(next func(error)) { d.Disk().Rename(l.dir, s.name, next) },
-		func(next func(error)) { m.strays.add(s); d.Disk().SyncDir(".", next) })
+	})
 }
