@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 )
@@ -112,5 +113,38 @@ func TestDamagedFileWaivesOnlyWhatDependsOnIt(t *testing.T) {
 		if isSpared != (c.lasts && c.isWaived) {
 			t.Errorf("case %d: spared: %t", i, isSpared)
 		}
+	}
+}
+
+func TestOnlyADamagedSegmentWaivesAWrongEpochBelowTheLogStart(t *testing.T) {
+	const segment = "00000000000000000000"
+	for _, c := range []struct {
+		node     int32
+		file     string
+		isWaived bool
+	}{
+		{2, segment + ".log", true},
+		{3, segment + ".log", false},
+		{2, segment + ".index", false},
+		{2, storage.EpochFile, false},
+	} {
+		t.Run(fmt.Sprint(c), func(t *testing.T) {
+			f := cluster(t, safe)
+			f.elect(2, 1, 1, 2, 3)
+			f.append(write(1, 3, "m3"), 2)
+			h := f.damage(c.node, orders)
+			h.File = h.Dir + c.file
+			f.s.model.Harms.End(h)
+			log := f.logs[2][orders]
+			log.start, log.hw = 3, 3
+			log.epochs = []storage.EpochEntry{{Epoch: -7, Start: 0}, {Epoch: 1, Start: 3}}
+			f.s.Deleted(orders, 3)
+			f.emit(2, event.Event{Kind: event.LogStartMoved, Partition: orders, Offset: 3})
+			if c.isWaived {
+				f.silent()
+			} else {
+				f.fires("I4", "P3", "has epoch -7 before the log start")
+			}
+		})
 	}
 }

@@ -84,6 +84,17 @@ func (r *Record) OfFile(kinds Kind, node int32, path string) *Harm {
 	return nil
 }
 
+// OfSegments returns the newest harm of some kinds that a segment file in a place has ever had, or
+// nil.
+func (r *Record) OfSegments(kinds Kind, p Place) *Harm {
+	for _, h := range slices.Backward(r.all) {
+		if h.Kind&kinds != 0 && h.overlaps(p) && strings.HasSuffix(h.File, ".log") {
+			return h
+		}
+	}
+	return nil
+}
+
 // Lose adds the harm for which the budget counts a whole node as lost until it has caught up.
 func (r *Record) Lose(node int32, what Loss) {
 	kind := PowerLost

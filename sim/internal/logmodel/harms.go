@@ -14,6 +14,11 @@ func (r *Replica) Harm(kinds harm.Kind, since scheduler.Instant) *harm.Harm {
 	return r.Node.harms.Covering(kinds, r.Place(), since)
 }
 
+// HadDamagedSegment reports whether a fault has ever damaged a segment file of the log.
+func (r *Replica) HadDamagedSegment() bool {
+	return r.Node.harms.OfSegments(harm.DamagedFile, r.Place()) != nil
+}
+
 // onHarm lowers what the model expects of a log.
 func (c *Cluster) onHarm(h *harm.Harm) {
 	for _, r := range c.Node(h.Node).Replicas {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/storage"
-	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
@@ -75,7 +74,7 @@ func (c *Checker) passBefore(r *logmodel.Replica, cache []storage.EpochEntry) []
 	if len(cache) == 0 || cache[0].Start >= r.LogStart || end != r.LogStart {
 		return cache
 	}
-	if r.Harm(harm.DamagedFile, harm.Ever) != nil {
+	if r.HadDamagedSegment() {
 		return cache[1:] // a log cannot notice a corrupt epoch below its start
 	}
 	check := c.ledger.Compare(judge.I4)
