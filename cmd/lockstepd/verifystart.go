@@ -11,12 +11,13 @@ import (
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/trialstart"
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/verify"
 	"github.com/lockstep/lockstep/core/raft"
+	"github.com/lockstep/lockstep/core/storage"
 )
 
 // tryStart adds to a report what a start would find in a log directory, or in one partition's.
 func tryStart(r *verify.Report, dir string) {
 	root := logDirectoryOf(dir)
-	if root == "" && raft.IsLog(namesIn(filepath.Join(dir, raft.MetadataDir))) {
+	if root == "" && hasLogs(dir) {
 		root = dir
 	}
 	if root == "" {
@@ -33,6 +34,14 @@ func tryStart(r *verify.Report, dir string) {
 	} else if err != nil {
 		r.Errors = append(r.Errors, err.Error())
 	}
+}
+
+// hasLogs reports whether a directory has the metadata log or a partition's.
+func hasLogs(dir string) bool {
+	return slices.ContainsFunc(namesIn(dir), func(name string) bool {
+		_, isLog := storage.ParseLogDir(name)
+		return isLog && raft.IsLog(namesIn(filepath.Join(dir, name)))
+	})
 }
 
 // hasOpenFindings reports whether a start would find something in a log that was not repaired.

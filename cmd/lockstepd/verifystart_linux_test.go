@@ -202,3 +202,19 @@ func TestAStartAcceptsEachSegmentAfterACut(t *testing.T) {
 		expectNoFinding(t, p.data())
 	}
 }
+
+func TestVerifyReportsASecondDirectoryWithoutMetaProperties(t *testing.T) {
+	t.Parallel()
+	p, second := smallLog(t), t.TempDir()
+	p.terminate()
+	expectRun(t, exitOK, "only records checked", "verify", copyLog(t, p, t.TempDir()))
+	copyLog(t, p, second)
+	expectRun(t, exitFailed, "a start leaves its replicas offline", "verify", second)
+}
+
+// copyLog copies the topic's log to another directory, and returns the path of the copy.
+func copyLog(t *testing.T, p *proc, root string) string {
+	to := filepath.Join(root, topic+"-0")
+	mustSucceed(t, os.CopyFS(to, os.DirFS(filepath.Join(p.data(), topic+"-0"))))
+	return to
+}

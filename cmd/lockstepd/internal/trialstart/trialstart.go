@@ -129,10 +129,9 @@ func (t *trial) openQuorum(e *env.Env, hasLog bool) {
 		} else if err == nil && m.DirectoryID == [16]byte{} { // the broker cannot register
 			err = errors.New("meta.properties has no directory.id")
 		}
-		if hasLog && (err == core.ErrLostMetaProperties || errors.Is(err, storage.ErrCorrupt)) {
+		if err == core.ErrLostMetaProperties || errors.Is(err, storage.ErrCorrupt) {
 			t.pending--
-			t.add(t.root, err.Error(), "A start writes it again if "+raft.CommittedFile+
-				" has its ids, and fails otherwise. lockstepd check reports which")
+			t.addLostIdentity(err)
 			return
 		}
 		if err != nil || !hasLog {
@@ -147,6 +146,21 @@ func (t *trial) openQuorum(e *env.Env, hasLog bool) {
 			t.onOpened(filepath.Join(t.root, raft.MetadataDir), err)
 		})
 	})
+}
+
+// addLostIdentity reports a meta.properties that is missing or corrupt.
+func (t *trial) addLostIdentity(why error) {
+	switch _, err := os.Stat(filepath.Join(t.root, raft.MetadataDir)); {
+	case err == nil:
+		t.add(t.root, why.Error(), "A start writes it again if "+raft.CommittedFile+
+			" has its ids, and fails otherwise. lockstepd check reports which")
+	case why == core.ErrLostMetaProperties:
+		t.add(t.root, "meta.properties is missing", "If the node has used this directory before, "+
+			"a start leaves its replicas offline, or fails. lockstepd format --ignore-formatted "+
+			"--cluster-id ID writes a new file and keeps the records")
+	default:
+		t.add(t.root, why.Error(), "The node does not start")
+	}
 }
 
 func (t *trial) openLogs(e *env.Env) {
