@@ -17,7 +17,8 @@ import (
 // The offset belongs to a segment and not to the partition: after an unclean election, other
 // records may have the deleted offsets.
 
-// recordLogStart runs on a leader. Like a deletion, it takes only what all in-sync replicas have.
+// recordLogStart runs on a leader. The leader records only a log start that all in-sync replicas
+// have, as for a deletion.
 func (t *partition) recordLogStart() {
 	start := t.replica.ReplicatedLogStart()
 	var last *segment
@@ -45,8 +46,8 @@ func (t *partition) recordLogStart() {
 }
 
 // hidesLonger reports whether repeating the record of s would make Apache Kafka lose records. Kafka
-// keeps one segment for each leader epoch and start offset: the one that finished last. A running
-// copy counts, because it may finish before the record is written.
+// keeps only the last finished segment for each leader epoch and start offset. A running copy
+// counts, because the copy may finish before the leader writes the record.
 func hidesLonger(s *segment, all []*segment) bool {
 	for _, other := range all {
 		if other.Start > s.End {
