@@ -127,7 +127,8 @@ const (
 	CommittedSetAside
 	// MetadataSetAside: a node has copied its metadata log before it follows a recovered quorum.
 	// Offset: up to where the leader has the same records, Len: how many more the copy has, Note:
-	// where the copy is. Peer is -1 at an ordinary truncation, whose copy has only those records
+	// where the copy is. Peer is -1 at an ordinary truncation, whose copy has only those records.
+	// Note is empty if that copy had no room
 	MetadataSetAside
 
 	// Events of groups have Group and GroupType. Like those of transactions and topics they name no

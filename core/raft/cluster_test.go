@@ -45,6 +45,8 @@ type cluster struct {
 	appended   int
 	// mayDiverge: a majority has lost its disks, so a node may stop with ErrDiverged.
 	mayDiverge bool
+	// isPatient: the nodes wait for disk space, as in a broker.
+	isPatient bool
 
 	leaders   map[int32]int32    // epoch → leader
 	votes     map[[2]int32]int32 // node, epoch → for whom
@@ -137,6 +139,9 @@ func (m *machine) startWith(cfg Config) {
 		Rand: func(purpose string) *rand.Rand {
 			return virtual.Rand(m.c.world.Seed(), fmt.Sprint(purpose, m.id, m.node.Now()))
 		}}
+	if m.c.isPatient {
+		e.Disk = storage.NewPatientDisk(e, nil)
+	}
 	if m.c.real {
 		m.node.Post(func() { m.open(p, e, cfg) })
 		return

@@ -103,7 +103,7 @@ func (f *fetcher) keepTail(from int64) {
 				n.fail(err)
 				return
 			}
-			if c := f.kept.Result; c.Path != "" {
+			if c := f.kept.Result; c.Path != "" || c.LeftOut > 0 {
 				n.env.Event.Emit(&event.Event{Kind: event.MetadataSetAside, Peer: -1,
 					Partition: event.MetadataPartition, TopicID: metadataTopicID,
 					Epoch: n.election.epoch, Offset: from, Len: c.Records, Note: c.Path})

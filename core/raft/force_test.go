@@ -390,3 +390,31 @@ func TestVoterTruncatesAlthoughItsCopyOutlastsTheFetchTimeout(t *testing.T) {
 		}
 	}
 }
+
+// The disk has room for the leader's records only if the voter truncates its own.
+func TestVoterTruncatesAlthoughItsDiskHasNoRoomForTheCopy(t *testing.T) {
+	for seed := range uint64(3) {
+		c := newControllers(t, seed, 3, 0, true)
+		c.isPatient = true
+		for _, m := range c.machines {
+			m.start(3)
+		}
+		c.awaitCaughtUp()
+		old := c.leader()
+		c.cutOff(old.m.id)
+		for range 100 {
+			c.append()
+			c.run(time.Millisecond)
+		}
+		c.await("successor", func() bool { return c.leader() != nil && c.leader() != old })
+		c.commitMore()
+		old.m.disk.SetCapacity(old.m.disk.Used() + 500)
+		c.heal()
+		c.await("truncation", func() bool { return old.next == c.end })
+		isCopy := func(name string) bool { return strings.Contains(name, "/truncated/") }
+		isReport := func(line string) bool { return strings.Contains(line, "metadata-set-aside") }
+		if slices.ContainsFunc(old.m.disk.Names(), isCopy) || !slices.ContainsFunc(c.trace, isReport) {
+			c.fail("a part of the copy is left, or no event reports the truncation")
+		}
+	}
+}

@@ -17,9 +17,10 @@ import (
 type PatientDisk struct {
 	disk.Disk
 	*room
-	recordsUse use         // what segments written here are for
-	isUnwanted func() bool // nil, or whether the records being written are not wanted any more
-	abandoned  bool        // what is asked for here does not wait
+	recordsUse  use         // what segments written here are for
+	isUnwanted  func() bool // nil, or whether the records being written are not wanted any more
+	abandoned   bool        // what is asked for here does not wait
+	retriesOnce bool        // an operation that finds no space in the reserve either fails
 }
 
 // NewPatientDisk wraps the disk of e. onFull, if not nil, is called whenever it gets full.

@@ -88,7 +88,7 @@ func (r *room) GiveUp() {
 func (r *room) holdsRecords() bool { return r.full && r.reserve.size > 0 }
 
 func (a *attempt) onDone(err error) {
-	if a.disk.mustWait(err, a.use) {
+	if a.disk.mustWait(err, a.use) && !(a.late && a.disk.retriesOnce) {
 		a.err = err
 		a.disk.wait(a)
 		return

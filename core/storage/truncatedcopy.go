@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk"
@@ -25,11 +26,12 @@ type TailCopy struct {
 	Records int64  // in the file
 	// Committed counts the records below the high watermark, also those that were left out.
 	Committed int64
-	LeftOut   int64 // records for which the limit left no room
+	LeftOut   int64 // records for which the limit or the disk left no room
 }
 
 // CopyTail makes a durable copy of the batches from offset on, as far as all copies of this log
 // together stay within maxBytes (negative: no limit). It waits for space on a full disk.
+// The metadata log leaves the copy out instead, because only new metadata may free space.
 //
 // The log must not be truncated meanwhile, and only one copy may be under way. If the log changes
 // anyway, done gets ErrTruncated. done runs in a later turn.
@@ -39,21 +41,36 @@ func (l *Log) CopyTail(offset, maxBytes int64, done func(TailCopy, error)) {
 	c.limited, c.highWatermark = maxBytes >= 0, l.highWatermark
 	// The name identifies the content, so a copy that is repeated after a crash takes no more space.
 	c.name = fmt.Sprintf("%020d.to-%d.epoch-%d%s", offset, c.end, l.EpochAt(c.end-1), logSuffix)
-	steps(func(err error) {
-		if c.file != nil {
-			c.file.Close()
-		}
+	isOptional := l.partition == event.MetadataPartition && l.patient != nil
+	if c.disk = l.env.Disk; isOptional {
+		view := l.patient.view(forOwnRecords, nil)
+		view.retriesOnce = true
+		c.disk = &checkedDisk{Disk: view, dir: l.home, relinker: &l.relinker}
+	}
+	end := func(err error) {
 		wasStale := c.isStale()
 		if c.fail("copy the tail", err); err != nil && wasStale {
 			err = ErrTruncated
 		}
 		done(c.result, err)
+	}
+	steps(func(err error) {
+		if c.file != nil {
+			c.file.Close()
+		}
+		if isOptional && errors.Is(err, disk.ErrNoSpace) && !l.patient.gaveUp {
+			c.result = TailCopy{LeftOut: c.end - offset}
+			removeFile(c.disk, c.path(unfinished), end)
+			return
+		}
+		end(err)
 	}, c.measure, c.read, c.finish)
 }
 
 // tailCopier is one CopyTail under way.
 type tailCopier struct {
 	job
+	disk          disk.Disk
 	next, end     int64 // offsets still to read
 	retried       int64 // one more than the offset of the last read that failed
 	highWatermark int64
@@ -69,7 +86,7 @@ func (c *tailCopier) path(name string) string { return path.Join(c.log.dir, trun
 
 // measure subtracts the earlier copies from the room.
 func (c *tailCopier) measure(done func(error)) {
-	d := c.log.env.Disk
+	d := c.disk
 	d.List(c.path(""), func(names []string, err error) {
 		if err != nil && !errors.Is(err, disk.ErrNotExist) {
 			done(err)
@@ -89,7 +106,7 @@ func (c *tailCopier) measure(done func(error)) {
 }
 
 func (c *tailCopier) subtract(name string, done func(error)) {
-	c.log.env.Disk.Open(c.path(name), func(f disk.File, size int64, err error) {
+	c.disk.Open(c.path(name), func(f disk.File, size int64, err error) {
 		if err == nil {
 			c.room -= size
 			f.Close()
@@ -205,7 +222,7 @@ func (c *tailCopier) open(done func(error)) {
 		done(errAbandoned) // Mkdir would create the directory of a deleted log again
 		return
 	}
-	d := c.log.env.Disk
+	d := c.disk
 	steps(done,
 		func(next func(error)) { d.Mkdir(c.path(""), next) },
 		func(next func(error)) { d.SyncDir(c.log.dir, next) },
@@ -226,7 +243,7 @@ func (c *tailCopier) finish(done func(error)) {
 	if c.result.Path = c.path(c.name); c.log.home != nil {
 		c.result.Path = path.Join(c.log.home.Path, c.result.Path)
 	}
-	d := c.log.env.Disk
+	d := c.disk
 	steps(done,
 		c.file.Sync,
 		func(next func(error)) { d.Rename(c.path(unfinished), c.path(c.name), next) },

@@ -154,7 +154,7 @@ var eventLines = [event.NumKinds]eventLine{
 
 	event.MetadataSetAside: {logger: loggerRaft, level: levelWarn, text: metadataSetAside,
 		levelOf: func(_ *node, e *event.Event) level {
-			return levelIf(e.Peer >= 0, levelWarn, levelInfo)
+			return levelIf(e.Peer >= 0 || e.Note == "", levelWarn, levelInfo)
 		}},
 
 	event.MetadataApplied: says(loggerServer, levelTrace, "applied the metadata up to offset %d", offset),
@@ -495,6 +495,11 @@ func size(n int64) string {
 }
 
 func metadataSetAside(_ *node, e *event.Event) string {
+	if e.Note == "" {
+		return fmt.Sprintf("truncating the metadata log to offset %d without a copy: the disk is "+
+			"full, or log.truncated.max.bytes is reached. The records were not committed, unless "+
+			"controllers have lost or restored their disks", e.Offset)
+	}
 	if e.Peer < 0 {
 		return fmt.Sprintf("truncating the metadata log to offset %d; %d records were copied to %s. "+
 			"They were not committed, unless controllers have lost or restored their disks",
