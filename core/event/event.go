@@ -391,6 +391,9 @@ type Event struct {
 	Topic           string
 	GroupType       GroupType
 	Reason          Reason
+
+	// IsSetAside: FileCorrupt is about a whole log, which is now a stray. Not in the text form.
+	IsSetAside bool
 }
 
 // String is the event's one stable text form: golden traces and digests depend on it.

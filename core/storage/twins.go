@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"path"
 	"slices"
+
+	"github.com/lockstep/lockstep/core/event"
 )
 
 // Two log directories may each have a log of one partition:
@@ -90,9 +92,12 @@ func (m *Manager) setTwinAside(l *Log, done func()) {
 	}
 	m.makeStray(l, [16]byte{}, removeID, func(s *stray, err error) {
 		if err == nil {
-			reportFile(d.env, l.partition, path.Join(d.Path, l.dir), fmt.Errorf(
-				"%s has this log too, up to offset %d. This one ends at %d, and is set aside as %s",
-				kept.home.Path, kept.next, l.next, s.name))
+			d.env.Event.Emit(&event.Event{
+				Kind: event.FileCorrupt, Partition: l.partition, Peer: -1, Epoch: -1, Offset: -1,
+				IsSetAside: true, Note: fmt.Sprintf(
+					"%s: %s has this log too, up to offset %d. This one ends at %d, and is set aside as %s",
+					path.Join(d.Path, l.dir), kept.home.Path, kept.next, l.next, s.name),
+			})
 			emitRecovered(kept, 0) // the last such event may be the other twin's
 		}
 		done()

@@ -47,7 +47,9 @@ func TestStartKeepsTheNewerOfTwoLogsOfOneTopic(t *testing.T) {
 		if !slices.ContainsFunc(n.disks[1-c.kept].Names(), isStray) {
 			t.Errorf("%s: there is no stray", name)
 		}
-		isReport := func(e event.Event) bool { return strings.Contains(e.Note, "has this log too") }
+		isReport := func(e event.Event) bool {
+			return e.IsSetAside && strings.Contains(e.Note, "has this log too")
+		}
 		if epoch := n.m.CleanShutdownEpoch(); epoch != -1 || !slices.ContainsFunc(n.events, isReport) {
 			t.Errorf("%s: clean epoch %d, events %v", name, epoch, n.events)
 		}

@@ -442,12 +442,12 @@ func recovered(_ *node, e *event.Event) string {
 }
 
 func fileCorrupt(_ *node, e *event.Event) string {
+	if e.IsSetAside {
+		return e.Note + ". Remove that directory if its records are not needed"
+	}
 	if strings.Contains(e.Note, storage.JournalDir) {
 		return e.Note + ". The broker replays the rest of the journal, and fetches missing " +
 			"records if another replica has them"
-	}
-	if strings.Contains(e.Note, "is set aside as") {
-		return e.Note + ". Remove that directory if its records are not needed"
 	}
 	return e.Note + ". The broker rebuilds the file, or repairs its records from another replica"
 }
