@@ -109,7 +109,8 @@ func (p *Partition) becomeFollower(reg *metadata.Partition) {
 // leader and is still writing would be overtaken.
 func (f *following) isReady() bool {
 	p := f.p
-	return f.state == fetching && !f.copy.IsRunning && !p.held && p.isOnline() && p.log.NextOffset() == p.log.LogEndOffset()
+	return f.state == fetching && !f.copy.IsRunning && !p.held && p.isOnline() &&
+		p.log.NextOffset() == p.log.LogEndOffset()
 }
 
 // position is where to go on. The last fetched epoch always comes from the log: remembered from the last response it would
