@@ -154,7 +154,7 @@ var eventLines = [event.NumKinds]eventLine{
 
 	event.MetadataSetAside: {logger: loggerRaft, level: levelWarn, text: metadataSetAside,
 		levelOf: func(_ *node, e *event.Event) level {
-			return levelIf(e.Peer >= 0, levelWarn, levelInfo)
+			return levelIf(e.Peer >= 0 || e.Note == "", levelWarn, levelInfo)
 		}},
 
 	event.MetadataApplied: says(loggerServer, levelTrace, "applied the metadata up to offset %d", offset),
@@ -442,12 +442,12 @@ func recovered(_ *node, e *event.Event) string {
 }
 
 func fileCorrupt(_ *node, e *event.Event) string {
+	if e.IsSetAside {
+		return e.Note + ". Remove that directory if its records are not needed"
+	}
 	if strings.Contains(e.Note, storage.JournalDir) {
 		return e.Note + ". The broker replays the rest of the journal, and fetches missing " +
 			"records if another replica has them"
-	}
-	if strings.Contains(e.Note, "is set aside as") {
-		return e.Note + ". Remove that directory if its records are not needed"
 	}
 	return e.Note + ". The broker rebuilds the file, or repairs its records from another replica"
 }
@@ -495,6 +495,11 @@ func size(n int64) string {
 }
 
 func metadataSetAside(_ *node, e *event.Event) string {
+	if e.Note == "" {
+		return fmt.Sprintf("truncating the metadata log to offset %d without a copy: the disk is "+
+			"full, or log.truncated.max.bytes is reached. The records were not committed, unless "+
+			"controllers have lost or restored their disks", e.Offset)
+	}
 	if e.Peer < 0 {
 		return fmt.Sprintf("truncating the metadata log to offset %d; %d records were copied to %s. "+
 			"They were not committed, unless controllers have lost or restored their disks",
