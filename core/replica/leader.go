@@ -80,7 +80,6 @@ func (p *Partition) becomeLeader(reg *metadata.Partition) {
 	p.followerFetches.wakeAll()
 	p.onISRChanged()
 	p.reportRecovered()
-	p.retryMarkers()
 }
 
 // updateISR takes what the metadata log says within the leader epoch. A newer partition epoch supersedes a change of ours

@@ -34,7 +34,8 @@ type Partition struct {
 	lead    *leader // Invariant: nil unless the role is Leader
 	watcher Watcher // nil: nobody's business
 	follow  following
-	remote  RemoteLog // nil: the topic has no tiered storage
+	remote  RemoteLog      // nil: the topic has no tiered storage
+	markers MarkerRepeater // nil: likewise
 
 	offloadable offloadable
 
@@ -49,7 +50,6 @@ type Partition struct {
 	deletions       []*deletion    // wait for the replicas' log starts
 	roundWaits      []*roundWait
 	due             dueDeletions
-	lostMarkers     []lostMarker // see RepeatMarker
 
 	repairing repairing
 	traffic   Traffic

@@ -235,7 +235,7 @@ func (w *produceWait) append(e *ProduceEntry, frame *network.Frame) {
 
 func (p *Partition) append(e *ProduceEntry, frame *network.Frame, done func(error)) (storage.AppendInfo, error) {
 	p.assert(p.IsLeader(), "a replica that does not lead appends a producer's batch")
-	if len(p.lostMarkers) > 0 && p.lacksMarker(e.Batch.ProducerID()) {
+	if p.markers != nil && p.markers.MayLackMarker(e.Batch.ProducerID()) {
 		return storage.AppendInfo{}, cmp.Or[error](p.log.LogDir().NoSpace(), kerr.KafkaStorageError)
 	}
 	if e.Batch.IsControl() {

@@ -1,10 +1,7 @@
 package replica
 
 import (
-	"slices"
-
 	"github.com/lockstep/lockstep/core/metadata"
-	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
 )
 
@@ -49,62 +46,6 @@ func (p *Partition) ResumeAfter(s storage.RemoteState, unsaved int64) error {
 func (p *Partition) ResumeAt(offset int64) {
 	p.assert(p.IsResuming() && offset > p.log.NextOffset(), "a replica resumes within its log")
 	_ = p.follow.restart(restart{why: storeExpired, at: logOffset(offset)})
-}
-
-// lostMarker is the end of a transaction that this replica has yet to write again.
-type lostMarker struct {
-	producer storage.ProducerState
-	isCommit bool
-}
-
-// RepeatMarker ends a producer's open transaction on a leader that has just resumed, as a lost
-// marker had. It ignores min.insync.replicas, because such a leader is alone in the ISR, and the
-// producer's next transaction must not join this one. If the log rejects the marker, the replica
-// retries when it has space, when it is elected, and before that producer's next batch or marker.
-func (p *Partition) RepeatMarker(s storage.ProducerState, isCommit bool) {
-	if m := (lostMarker{s, isCommit}); p.appendLost(m) != nil {
-		p.lostMarkers = append(p.lostMarkers, m)
-	}
-}
-
-func (p *Partition) appendLost(m lostMarker) error {
-	if err := p.serving(noEpoch); err != nil {
-		return err
-	}
-	s := &m.producer
-	marker := record.Marker{Commit: m.isCommit, CoordinatorEpoch: max(s.CoordinatorEpoch, 0)}
-	b := record.BuildMarker(s.ProducerID, s.Epoch, marker, p.m.loop.UnixMilli())
-	_, err := p.log.AppendMarker(b, p.leaderEpoch, 0, func(error) { p.onAppended() })
-	return err
-}
-
-// retryMarkers drops a marker whose transaction another leader has ended or continued.
-func (p *Partition) retryMarkers() {
-	if len(p.lostMarkers) == 0 || !p.IsLeader() || p.log.IsFull() || p.log.IsRebuilding() {
-		return
-	}
-	lost := p.lostMarkers
-	p.lostMarkers = nil
-	for _, s := range p.log.Producers() {
-		at := slices.IndexFunc(lost, func(m lostMarker) bool {
-			was := &m.producer
-			return was.ProducerID == s.ProducerID && was.TxnFirstOffset == s.TxnFirstOffset &&
-				was.Epoch == s.Epoch && was.LastSequence() == s.LastSequence()
-		})
-		if at >= 0 {
-			p.RepeatMarker(s, lost[at].isCommit)
-		}
-	}
-}
-
-// lacksMarker reports whether a producer's lost marker is still not in the log after a retry.
-func (p *Partition) lacksMarker(producerID int64) bool {
-	isOwn := func(m lostMarker) bool { return m.producer.ProducerID == producerID }
-	if !slices.ContainsFunc(p.lostMarkers, isOwn) {
-		return false
-	}
-	p.retryMarkers()
-	return slices.ContainsFunc(p.lostMarkers, isOwn)
 }
 
 // Lead makes a resuming replica the leader.

@@ -20,7 +20,9 @@ func (m *Manager) onSpaceChange(d *storage.LogDir) {
 	}
 	for _, p := range m.partitions {
 		if p.isOnline() && p.log.LogDir() == d {
-			p.retryMarkers()
+			if p.markers != nil {
+				p.markers.RepeatMarkers()
+			}
 			p.freeSpace()
 			m.assign.submit(p)
 		}

@@ -10,7 +10,7 @@ import (
 
 // A leader copies only below the last stable offset, so it knows the outcome of each transaction
 // that is open at a segment's end. It records them with the segment. If the markers are then lost
-// with the last disk, the resumed leader writes them again; the coordinator has forgotten them.
+// with the last disk, the coordinator has forgotten them, and the repeater writes them again.
 
 // outcomes tells how the transactions ended that are open at the end of a segment.
 type outcomes struct {
@@ -45,23 +45,4 @@ func parseOutcomes(value []byte) (o outcomes) {
 		}
 	}
 	return o
-}
-
-// repeatMarkers has a resumed leader end the open transactions that are wholly in the store.
-func (t *partition) repeatMarkers() {
-	v := t.currentView()
-	if v == nil || len(v.chain) == 0 || t.log().IsRebuilding() {
-		return
-	}
-	last := v.chain[len(v.chain)-1]
-	if !last.isWhole() || !last.outcomes.areKnown {
-		return
-	}
-	for _, p := range t.log().Producers() {
-		isLocal := func(b storage.ProducerBatch) bool { return b.LastOffset >= last.end }
-		if 0 <= p.TxnFirstOffset && p.TxnFirstOffset < last.end &&
-			!slices.ContainsFunc(p.Batches(), isLocal) {
-			t.replica.RepeatMarker(p, !slices.Contains(last.outcomes.aborted, p.ProducerID))
-		}
-	}
 }

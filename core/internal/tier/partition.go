@@ -36,6 +36,7 @@ type partition struct {
 	copier     copier
 	expirer    expirer
 	gap        gapCheck
+	repeater   repeater
 	resumption *resumption // nil unless the role resumes
 	waiters    []*waiter   // lookups; see wake
 }
@@ -59,8 +60,9 @@ type viewSource struct {
 func newPartition(m *Manager, p *replica.Partition) *partition {
 	id := remotelog.Partition{Topic: p.ID().Topic, TopicID: p.TopicID(), Index: p.ID().Index}
 	t := &partition{m: m, replica: p, id: id, syncedAt: m.now()}
-	t.copier.t, t.expirer.t = t, t
+	t.copier.t, t.expirer.t, t.repeater.t = t, t, t
 	p.SetRemoteLog(t)
+	p.SetMarkerRepeater(&t.repeater)
 	return t
 }
 
@@ -82,6 +84,7 @@ func (t *partition) onChange(topic TopicConfig) {
 	}
 	if r != t.role {
 		t.synced, t.viewOf = false, viewSource{}
+		t.repeater.onRole(r)
 		t.expirer.disabled, t.refinement.source = nil, nil
 		if t.resumption = nil; r.resumes {
 			t.resumption = newResumption(t)
@@ -96,6 +99,7 @@ func (t *partition) close() {
 	t.closed = true
 	t.role = role{}
 	t.replica.SetRemoteLog(nil)
+	t.replica.SetMarkerRepeater(nil)
 	t.copier.onChange()
 	t.m.env.Loop.Defer(t.wake)
 }
@@ -107,6 +111,7 @@ func (t *partition) onTick() {
 			s.failedReads = 0 // no read-back would notice that an operator has restored it
 		}
 	}
+	t.repeater.RepeatMarkers()
 	t.confirmCopies() // confirmations expire also while the metadata topic is unavailable
 	t.refresh()
 }
@@ -175,6 +180,7 @@ func (t *partition) runTasks() {
 	if !t.role.leads || !t.synced {
 		return
 	}
+	t.repeater.RepeatMarkers() // before retention, which may pass the segment with the outcomes
 	if t.role.tiered {
 		t.closeGap()
 		t.applyRetention()

@@ -243,7 +243,7 @@ func (r *resumption) lead(note string) {
 
 func (r *resumption) end() {
 	r.t.replica.Lead()
-	r.t.repeatMarkers()
+	r.t.repeater.RepeatMarkers()
 	r.reportOpen()
 	r.t.adoptLogStart() // last, because the view may lose the segment with the outcomes
 }
