@@ -10,10 +10,6 @@ import "math"
 //  2. A takes new records, copies them and deletes its local segments.
 //  3. A learns of the change, and moves its log start past those records.
 
-// offloads shares the step of the same setting. A replica waits for this one only while the image
-// has tiering enabled, and for the other only while it has not.
-const offloads = endsTiering
-
 // offloadable is the records that a barrier has allowed to leave the disk.
 type offloadable struct {
 	upTo      int64

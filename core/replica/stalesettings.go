@@ -31,6 +31,7 @@ const (
 	expiresLocal dueStep = iota
 	expiresRemote
 	endsTiering
+	offloads // see offload.go
 	dueSteps
 )
 
