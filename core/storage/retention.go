@@ -222,7 +222,7 @@ func (r *retention) deleteBelow(start int64, gone []*segment, done func(error)) 
 	end := func(err error) {
 		isGone := func(g *segment) bool { return slices.Contains(gone, g) }
 		r.leaving = slices.DeleteFunc(r.leaving, isGone)
-		l.manifest.saveSoon() // it lists all segments again
+		l.manifest.saveSoon() // a full disk skips saveIfRoom, and deleteAtOnce must not call it
 		done(err)
 	}
 	steps(end,
