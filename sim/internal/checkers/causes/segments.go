@@ -65,10 +65,18 @@ func hasPolicy(c config.TopicConfig, policy string) bool {
 	return strings.Contains(c.Value("cleanup.policy"), policy)
 }
 
-// isExpired reports whether a part of a log exceeds a retention. Negative limits never apply.
+// isExpired reports whether a part of a log exceeds a retention. Negative limits never apply. The
+// size can explain its first batches, and the time the others, if those have older timestamps.
 func (p *process) isExpired(r *logmodel.Replica, x extent, ms, bytes int64) bool {
-	return ms >= 0 && x.newest >= 0 && p.UnixMilli()-x.newest > ms ||
-		bytes >= 0 && extentOf(r, x.end, r.End).size >= bytes
+	after, newest := extentOf(r, x.base, r.End).size, int64(-1)
+	for i := r.SlotAt(x.base); i < len(r.Slots) && r.At(i).Base < x.end; i++ {
+		if slot := &r.Slots[i]; !slot.Gone {
+			if after -= int64(slot.Form.Size); bytes < 0 || after < bytes {
+				newest = max(newest, slot.Newest)
+			}
+		}
+	}
+	return bytes >= 0 && after >= bytes || ms >= 0 && newest >= 0 && p.UnixMilli()-newest > ms
 }
 
 // checkLocalRetention (I39) confirms why a tiered log deletes its local records below an offset.
