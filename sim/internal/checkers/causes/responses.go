@@ -70,7 +70,8 @@ func (p *process) onFetched(req *kmsg.FetchRequest, f *api.Fetched, arrived sche
 				(ask.LastFetchedEpoch < 0 || r.Partition.Cleaned.To == 0 &&
 					batchBefore(r, ask.Offset, ask.LastFetchedEpoch) != nil)
 		}
-		needsWitness := follower < 0 && req.ReplicaID == -1 && p.Ledger.IsCoordinated()
+		isRepair := min(req.ReplicaID, req.ReplicaState.ID) < -1
+		needsWitness := follower < 0 && !isRepair && p.Ledger.IsCoordinated()
 		if needsWitness && result.ErrorCode == kerr.OffsetOutOfRange.Code {
 			p.expect(judge.H3, !wasReplaced(r, arrived),
 				"returned OFFSET_OUT_OF_RANGE for %s, though it had a successor",
