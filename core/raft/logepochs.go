@@ -59,14 +59,19 @@ func (r *epochRun) add(batches []byte) error {
 
 // checkLastEpoch compares the log with quorum-state, which has each epoch before the log has. With
 // an epoch that is too high the node would win elections, and not every record has epochTag.
-// Only a forced recovery writes its snapshot before quorum-state.
 func (o *opening) checkLastEpoch() error {
-	last, e := max(o.log.LatestEpoch(), o.found.id.Epoch), o.election
-	isForced := last == o.found.id.Epoch && last%recoveryEpochs == 0
-	if last <= e.epoch || isForced || e.memory != remembers || o.fileVersion < 0 ||
-		!hasOtherVoters(&o.cfg, o.votersThen) {
+	snapshot, e := o.found.id.Epoch, o.election
+	last := max(o.log.LatestEpoch(), snapshot)
+	if last <= e.epoch || last == snapshot && o.cfg.mayPrecedeQuorumState(snapshot) ||
+		e.memory != remembers || o.fileVersion < 0 || !hasOtherVoters(&o.cfg, o.votersThen) {
 		return nil
 	}
 	return fmt.Errorf("%w: the log ends with epoch %d, and quorum-state has epoch %d",
 		storage.ErrCorrupt, last, e.epoch)
+}
+
+// mayPrecedeQuorumState reports whether a node starts from a snapshot whose epoch quorum-state
+// lacks. A forced recovery writes its snapshot first, and a broker has no votes to forget.
+func (c *Config) mayPrecedeQuorumState(snapshotEpoch int32) bool {
+	return snapshotEpoch%recoveryEpochs == 0 || !c.CanBecomeVoter
 }

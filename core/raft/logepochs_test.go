@@ -25,3 +25,11 @@ func TestLoneLeaderChangePassesOnlyWithItsOwnEpoch(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAVoterRejectsAnOrdinarySnapshotThatIsAheadOfQuorumState(t *testing.T) {
+	voter, broker := Config{CanBecomeVoter: true}, Config{}
+	if voter.mayPrecedeQuorumState(2) || !voter.mayPrecedeQuorumState(2*recoveryEpochs) ||
+		!broker.mayPrecedeQuorumState(2) {
+		t.Error("a voter needs a forced snapshot, and a broker accepts any")
+	}
+}
