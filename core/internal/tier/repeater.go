@@ -41,12 +41,21 @@ func (r *repeater) RepeatMarkers() {
 	}
 	isDone := t.synced && v != nil
 	for _, p := range r.openBelow(r.decidedEnd()) {
-		isCommit := !slices.Contains(r.last.outcomes.aborted, p.ProducerID)
-		if t.replica.RepeatMarker(p, isCommit) != nil {
+		if t.replica.RepeatMarker(p, !r.isAborted(p, v)) != nil {
 			isDone = false
 		}
 	}
 	r.isDone = isDone
+}
+
+// isAborted also asks the earlier segments of a view, which may be nil. The leader that copied the
+// last one may have resumed without producer states, and then has not listed the transaction.
+func (r *repeater) isAborted(p storage.ProducerState, v *view) bool {
+	lists := func(s span) bool {
+		return s.isWhole() && s.end > p.TxnFirstOffset &&
+			slices.Contains(s.outcomes.aborted, p.ProducerID)
+	}
+	return lists(r.last) || v != nil && slices.ContainsFunc(v.spans, lists)
 }
 
 // MayLackMarker implements replica.MarkerRepeater. Until the table is synced, the leader suspects
@@ -81,11 +90,10 @@ func (r *repeater) decidedEnd() int64 {
 
 // mayHaveSkippedMarker reports whether a transaction may seem open because its marker is a corrupt
 // batch before the end of last. The outcomes omit that transaction, which would pass for a commit.
-// Only a sole replica uses such states; see storage.Log.AcceptIncompleteProducers.
+// A replica uses such states if it is or was the only one: see Log.AcceptIncompleteProducers.
 func (r *repeater) mayHaveSkippedMarker() bool {
-	p := r.t.replica
-	return len(p.Replicas()) == 1 && r.t.log().LocalStartOffset() < r.decidedEnd() &&
-		slices.Contains(p.Impairments(), replica.CorruptLog)
+	return r.t.log().LocalStartOffset() < r.decidedEnd() &&
+		slices.Contains(r.t.replica.Impairments(), replica.CorruptLog)
 }
 
 // openBelow returns the producers with an open transaction that lies wholly before an offset. A

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -148,4 +149,19 @@ func TestSoleReplicaDoesNotCommitATransactionWhoseAbortMarkerIsCorrupt(t *testin
 	r.restart(snapshots...)
 	r.settle()
 	r.expectStable(5, 22)
+}
+
+func TestAnEarlierSegmentsAbortOutranksTheSilenceOfTheLast(t *testing.T) {
+	endingAt := func(end int64, aborted ...int64) span {
+		s := &segment{outcomes: outcomes{true, aborted}}
+		s.End = end - 1
+		return span{s, end}
+	}
+	v := &view{spans: []span{endingAt(10, 7), endingAt(20)}}
+	r := repeater{last: v.spans[1]}
+	for first, want := range map[int64]bool{9: true, 10: false} {
+		if got := r.isAborted(storage.ProducerState{ProducerID: 7, TxnFirstOffset: first}, v); got != want {
+			t.Errorf("a transaction from offset %d on: aborted=%t", first, got)
+		}
+	}
 }
