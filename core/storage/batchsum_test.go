@@ -203,3 +203,17 @@ func TestReadsAcceptARunOfOddEpochsOnlyIfTheSumConfirmsIt(t *testing.T) {
 		}
 	}
 }
+
+func TestARunOfOddEpochsOnlyDelaysACompaction(t *testing.T) {
+	s := newSummed(t, func(*summed) {})
+	s.l.epochs.entries = append(s.l.epochs.entries, EpochEntry{s.l.LatestEpoch() + 4, 40})
+	for range 2 {
+		if s.clean(s.l); s.l.rewriter.isUncleanable {
+			t.Fatal("the log is uncleanable")
+		}
+		s.sleep(time.Second)
+	}
+	if s.l.cleaned == 0 || !s.l.segments.first().hasOddEpochs {
+		t.Errorf("the log is compacted up to %d, and has forgotten the run", s.l.cleaned)
+	}
+}

@@ -12,8 +12,8 @@ import (
 	"github.com/lockstep/lockstep/core/record"
 )
 
-// errUnreadable ends a cleaning after a read error. An inspection decides whether that was a sector
-// or the whole disk.
+// errUnreadable ends a cleaning after a read error, or at a run of odd epochs. An inspection decides
+// whether the error was a sector or the whole disk, and whether the run is the log's.
 var errUnreadable = fmt.Errorf("%w after a read error", errAbandoned)
 
 // cleaning is one compaction of a log. It maps each key of the dirty range to its latest offset.
@@ -208,7 +208,9 @@ func checkHeaders(headers *SegmentCheck, batches []byte, pos, end int64) error {
 		if headers.identity.rejects(b.CRC(), pos) {
 			return errForeign
 		}
-		if err := headers.addHeader(b); err != nil {
+		if err := headers.addHeader(b); err != nil && headers.mayBeOddRun(b) {
+			return errUnreadable
+		} else if err != nil {
 			return err
 		}
 		batches, pos = rest, pos+int64(len(b))

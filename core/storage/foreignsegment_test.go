@@ -134,3 +134,14 @@ func TestAStartKnowsAnEarlierVersionOfACompactedSegmentWithItsSizeAndFirstBatch(
 		}
 	}
 }
+
+// A crash during a truncation can make a rewritten segment the active one.
+func TestAnAppendEndsTheKnowledgeOfTheLastBatch(t *testing.T) {
+	g := newSegment(0, 0)
+	r := replacement{rewrite: &rewrite{job: job{log: &Log{}}}, made: g}
+	r.add(singleRecord(0))
+	known := g.sums.lastBatch
+	if g.add(singleRecord(1), 0); known.size == 0 || g.sums.lastBatch != (lastBatch{}) {
+		t.Errorf("the last batch is %v, and after an append %v", known, g.sums.lastBatch)
+	}
+}

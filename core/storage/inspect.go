@@ -178,9 +178,7 @@ func (x *inspection) conclude(done func(error)) {
 		done(errAbandoned)
 		return
 	}
-	if x.hasOddEpochs && len(x.found) == 0 && !g.hasOddEpochs {
-		g.hasOddEpochs, l.rewriter.isUncleanable = true, false
-	}
+	g.hasOddEpochs = g.hasOddEpochs || x.hasOddEpochs && len(x.found) == 0
 	l.corruption.set(g, x.found)
 	x.restoreEarlyEpochs()
 	isIndexRight := x.indexed >= len(g.index.entries) && !g.isTimeGuessed

@@ -188,6 +188,9 @@ func (p *opener) adoptWalk(g *segment, w *walkedSegment, kept *recovery.Kept) {
 	if !g.isDescribed || g.size != made.size || g.sums.batches.size == 0 {
 		g.sums.batches = made.sums.batches
 	}
+	if g.size != made.size {
+		g.sums.lastBatch = lastBatch{}
+	}
 	g.index, g.times, g.indexed, g.since = made.index, made.times, true, made.since
 	g.size, g.isTimeGuessed = made.size, made.isTimeGuessed
 	g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset

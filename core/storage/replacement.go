@@ -167,7 +167,7 @@ func (r *replacement) undo(done func(error)) {
 func (r *replacement) adopt() {
 	l := r.log
 	for _, g := range r.old {
-		g.removed = true
+		g.removed, r.made.hasOddEpochs = true, r.made.hasOddEpochs || g.hasOddEpochs
 		l.segments.tree.Delete(g)
 	}
 	r.made.stored, r.made.sums.snapshot = false, r.old[0].sums.snapshot

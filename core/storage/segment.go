@@ -92,6 +92,7 @@ func (s *segment) addParts(
 	lastOffset, maxTimestamp, size int64, epoch int32, crc uint32, interval int32,
 ) {
 	s.sums.batches.add(size, lastOffset, epoch, crc)
+	s.sums.lastBatch = lastBatch{}
 	if s.size == 0 {
 		s.hasFirst, s.firstTimestamp, s.sums.firstBatch, s.isForeign = true, maxTimestamp, crc, false
 	}

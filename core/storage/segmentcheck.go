@@ -87,6 +87,12 @@ func (c *SegmentCheck) addHeader(b record.Batch) error {
 	return nil
 }
 
+// mayBeOddRun reports whether the check has rejected a batch only because of rejectsRuns.
+func (c *SegmentCheck) mayBeOddRun(b record.Batch) bool {
+	return c.rejectsRuns && c.foreign == 1 && b.LeaderEpoch() == c.epoch &&
+		contradicts(c.epoch, c.epochs.epochAt(b.LastOffset()))
+}
+
 // contradicts compares a batch's leader epoch with the one that the log has for its offset.
 func contradicts(epoch, known int32) bool { return epoch != -1 && known >= 0 && epoch != known }
 
