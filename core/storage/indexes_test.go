@@ -43,8 +43,23 @@ func TestRecallKeepsWhatTheRemainingMarkerSays(t *testing.T) {
 	before.update(marker(2, 4))
 	after := producers{states: map[int64]*ProducerState{}}
 	after.update(marker(1, 3))
-	after.recall(knownBelow(before.sorted(), 2), 1)
+	after.recall(knownBelow(before.sorted(), 0, 2), 1)
 	if p := after.get(7); p.LastSequence() != 0 || p.CoordinatorEpoch != 3 || p.LastTimestamp != 101 {
 		t.Errorf("got %+v", p)
+	}
+}
+
+func TestARecalledTransactionStaysOpenOnlyIfNoMarkerCanBeMissing(t *testing.T) {
+	for _, c := range []struct {
+		exactFrom, cut int64
+		isOpen         bool
+	}{{0, 9, true}, {5, 9, true}, {6, 9, false}, {0, 5, false}} {
+		state := ProducerState{ProducerID: 7, TxnFirstOffset: 4, count: 2}
+		state.batches[0].LastOffset, state.batches[1].LastOffset = 4, 5
+		after := producers{states: map[int64]*ProducerState{}}
+		after.recall(knownBelow([]ProducerState{state}, c.exactFrom, c.cut), 8)
+		if (after.get(7).TxnFirstOffset == 4) != c.isOpen || (len(after.txns) == 1) != c.isOpen {
+			t.Errorf("%+v: the state is %+v, with the transactions %v", c, after.get(7), after.txns)
+		}
 	}
 }

@@ -294,6 +294,7 @@ func (s *producers) sorted() []ProducerState {
 
 // load takes states from a snapshot.
 func (s *producers) load(all []ProducerState) {
+	open := len(s.txns)
 	for i := range all {
 		p := new(all[i]) // a copy, so that the last one to expire does not keep all
 		s.states[p.ProducerID] = p
@@ -301,5 +302,7 @@ func (s *producers) load(all []ProducerState) {
 			s.txns = append(s.txns, openTxn{p.ProducerID, p.TxnFirstOffset, -1})
 		}
 	}
-	slices.SortFunc(s.txns, func(a, b openTxn) int { return int(min(max(a.first-b.first, -1), 1)) })
+	if len(s.txns) > open {
+		slices.SortFunc(s.txns, func(a, b openTxn) int { return int(min(max(a.first-b.first, -1), 1)) })
+	}
 }

@@ -23,10 +23,11 @@ func (u *rebuilder) begin() bool {
 	if !l.keepProducers || l.producers.isEmpty() && !u.isRunning && !l.incomplete.is {
 		return false
 	}
+	exactFrom := int64(math.MaxInt64) // the missed batches may have a marker
 	if !u.isRunning {
-		u.remembered = l.producers.sorted()
+		u.remembered, exactFrom = l.producers.sorted(), l.producers.replayed.skippedTo
 	}
-	u.remembered = knownBelow(u.remembered, l.next)
+	u.remembered = knownBelow(u.remembered, exactFrom, l.next)
 	l.producers.clear()
 	u.isRunning, u.missed = true, nil
 	return true

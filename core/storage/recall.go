@@ -1,16 +1,22 @@
 package storage
 
-// knownBelow is what is still true of producers when a log is cut at an offset.
-func knownBelow(all []ProducerState, offset int64) []ProducerState {
+// knownBelow is what is still true of producers when a log is cut at an offset. The states have seen
+// every marker from exactFrom on, so a transaction stays open if its last batch lies between the two.
+func knownBelow(all []ProducerState, exactFrom, offset int64) []ProducerState {
 	known := all[:0]
 	for _, p := range all {
+		count := p.count
 		for p.count > 0 && p.batches[p.count-1].LastOffset >= offset {
 			p.count--
 		}
-		if p.count > 0 {
-			p.LastTimestamp, p.TxnFirstOffset = p.batches[p.count-1].Timestamp, -1
-			known = append(known, p)
+		if p.count == 0 {
+			continue
 		}
+		last := p.batches[p.count-1]
+		if p.LastTimestamp = last.Timestamp; p.count < count || last.LastOffset < exactFrom {
+			p.TxnFirstOffset = -1
+		}
+		known = append(known, p)
 	}
 	return known
 }
@@ -29,7 +35,7 @@ func (s *producers) recall(known []ProducerState, start int64) {
 		switch {
 		case last >= start:
 		case p == nil:
-			s.states[k.ProducerID] = k
+			s.load(known[i : i+1])
 		case p.Epoch == k.Epoch && (p.count == 0 || p.batches[p.count-1].LastOffset < last):
 			k.TxnFirstOffset = p.TxnFirstOffset
 			if p.CoordinatorEpoch >= 0 && p.count == 0 { // the log still has a marker after the batch
