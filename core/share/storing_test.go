@@ -81,6 +81,9 @@ func TestFencedPartitionFailsAllThatWaitsAndIsLoadedAgain(t *testing.T) {
 		}
 		r.delay, r.state(key0).Start = 0, 2 // an administrator has reset the group
 		r.Run(time.Second)
+		if err == kerr.FencedStateEpoch {
+			err = kerr.NotLeaderForPartition
+		}
 		for _, got := range all {
 			r.expect("a waiting request", got, err.Message)
 		}

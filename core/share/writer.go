@@ -83,8 +83,12 @@ func (p *Partition) written(err error) {
 		return
 	}
 	invariant.Check(w.busy, "share partition %s has a response without a write", p.id)
-	if err == kerr.FencedLeaderEpoch || err == kerr.FencedStateEpoch ||
-		err == kerr.UnknownTopicOrPartition || err == kerr.InvalidRequest {
+	if err == kerr.FencedStateEpoch { // no client knows that code
+		p.end(kerr.NotLeaderForPartition)
+		return
+	}
+	if err == kerr.FencedLeaderEpoch || err == kerr.UnknownTopicOrPartition ||
+		err == kerr.InvalidRequest {
 		p.end(err)
 		return
 	}
