@@ -243,3 +243,17 @@ func TestAFollowerKeepsALastBatchAfterAGapOfOneBit(t *testing.T) {
 		}
 	}
 }
+
+func TestATruncationToASegmentsBaseKeepsTheSumOfItsSnapshot(t *testing.T) {
+	s := &summed{rotting: &rotting{node: newNode(t, 1)}}
+	s.l = s.smallLog(s.smallManager())
+	for range 2 { // without producers, no rebuild writes the snapshot again
+		s.append(s.l, batch(0, 0, 1, 10, 1), 0)
+		s.roll(s.l)
+	}
+	want := *s.l.snapshots.sumAt(1)
+	s.must("truncate", func(done func(error)) { s.l.TruncateTo(1, done) })
+	if got := *s.l.snapshots.sumAt(1); got != want || want == 0 {
+		t.Errorf("the sum is %d, and was %d", got, want)
+	}
+}

@@ -67,10 +67,10 @@ func (f *snapshotFiles) read(
 	var all []ProducerState
 	name, isTorn := l.pathOf(offset, snapshotSuffix), false
 	readOptional(l.env.Disk, name, func(b []byte) (err error) {
-		if all, err = parseSnapshot(b); err == nil {
-			content, err = b, checkSum(f.sumAt(offset), b)
-		} else {
+		if all, err = parseSnapshot(b); err != nil {
 			isTorn = l.cases.ExcusesSnapshot(*f.sumAt(offset) != 0)
+		} else if err = checkBelow(all, offset); err == nil {
+			content, err = b, checkSum(f.sumAt(offset), b)
 		}
 		return err
 	}, func(err error) {

@@ -139,7 +139,9 @@ func (t *truncator) prepareCut(c *cut) {
 	if c.seg == l.active && c.pos >= 0 && t.cutInMemory(c.seg, c.offset, c.pos) {
 		return
 	}
+	c.fresh = newSegment(c.offset, l.env.Loop.UnixMilli())
 	if c.seg.base == c.offset {
+		c.fresh.sums.snapshot = c.seg.sums.snapshot // that file stays
 		l.segments.drop(c.seg)
 		if l.hasRemotePart() && l.segments.tree.Len() == 0 {
 			c.emptied, c.seg = c.seg, nil
@@ -153,7 +155,6 @@ func (t *truncator) prepareCut(c *cut) {
 			c.seg.size = c.pos
 		}
 	}
-	c.fresh = newSegment(c.offset, l.env.Loop.UnixMilli())
 	l.roller.activate(c.fresh)
 }
 
