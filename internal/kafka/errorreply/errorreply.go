@@ -29,18 +29,20 @@ func New(req kmsg.Request, code int16) kmsg.Response {
 
 // depths are the levels of nesting at which clients look for a code, the best one first.
 func depths(api kmsg.Key, code int16) []int {
-	is := func(errs ...*kerr.Error) bool {
-		return slices.ContainsFunc(errs, func(e *kerr.Error) bool { return e.Code == code })
-	}
 	switch {
 	case api == kmsg.Fetch && !IsOfFetchSession(code),
-		api == kmsg.Metadata && !is(kerr.RebootstrapRequired):
+		api == kmsg.Metadata && !isAny(code, kerr.RebootstrapRequired),
+		(api == kmsg.ShareFetch || api == kmsg.ShareAcknowledge) && isOfSharePartition(code):
 		return []int{1, 2}
-	case api == kmsg.OffsetFetch && is(kerr.UnstableOffsetCommit, kerr.UnknownTopicOrPartition,
-		kerr.UnknownTopicID, kerr.TopicAuthorizationFailed):
+	case api == kmsg.OffsetFetch && isAny(code, kerr.UnstableOffsetCommit,
+		kerr.UnknownTopicOrPartition, kerr.UnknownTopicID, kerr.TopicAuthorizationFailed):
 		return []int{3, 2}
 	}
 	return []int{0, 1, 2, 3}
+}
+
+func isAny(code int16, errs ...*kerr.Error) bool {
+	return slices.ContainsFunc(errs, func(e *kerr.Error) bool { return e.Code == code })
 }
 
 // IsOfFetchSession reports whether a code fails a whole Fetch, and not its partitions.
@@ -117,8 +119,13 @@ func mirror(out, in reflect.Value, code int16, depth int) {
 		switch {
 		case name == "ErrorCode" && depth == 0:
 			field.SetInt(int64(code))
-		case name == "RecordBatches":
+		case name == "RecordBatches", name == "Records":
 			field.SetBytes([]byte{}) // some clients reject null
+		case name == "Metadata" && field.Type() == reflect.TypeFor[*string]():
+			field.Set(reflect.ValueOf(new(string))) // of an offset that OffsetFetch does not return
+		case name == "CurrentLeader" && field.Kind() == reflect.Struct:
+			field.FieldByName("LeaderID").SetInt(-1)
+			field.FieldByName("LeaderEpoch").SetInt(-1)
 		case name == "ProducerID" && depth > 0: // of a transaction marker
 			identify(field, in, name)
 		case slices.Contains(unknown, name):

@@ -69,6 +69,12 @@ func (t Topic) Fail(req kmsg.Request, code int16) (failed kmsg.Response, rest km
 	switch r := rest.(type) {
 	case *kmsg.MetadataRequest:
 		return failed, rest // clients need the list of brokers in any case
+	case *kmsg.ShareAcknowledgeRequest:
+		return failed, rest // the broker must advance the session's epoch
+	case *kmsg.ShareFetchRequest:
+		if resp, ok := failed.(*kmsg.ShareFetchResponse); ok {
+			return failed, t.failShareFetch(req.(*kmsg.ShareFetchRequest), resp)
+		}
 	case *kmsg.FetchRequest:
 		// A fetch session would lack the failed partitions. And brokers return errors at once.
 		r.SessionEpoch, r.MaxWaitMillis = -1, 0
