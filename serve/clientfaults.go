@@ -24,6 +24,7 @@ type clientFault struct {
 	ends    time.Duration // of the simulation
 	conns   []*conn       // that it holds or delays; their clients may have hung up
 	lastDue time.Duration // when its last delayed request is sent
+	hidden  *int32        // the broker of hide-broker, from its first hit on
 }
 
 // clientFaults are the faults of ClientKinds of one server.

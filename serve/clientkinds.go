@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lockstep/lockstep/internal/base/safetext"
 	"github.com/lockstep/lockstep/internal/kafka/errorreply"
@@ -21,6 +22,14 @@ const (
 	DelayRequest  = "delay-request"
 	LoseResponse  = "lose-response"
 	CountRequests = "count-requests"
+
+	LoseRequest     = "lose-request"
+	ThrottleRequest = "throttle-request"
+	EvictMember     = "evict-member"
+	HideLeader      = "hide-leader"
+	HideBroker      = "hide-broker"
+	HideBrokers     = "hide-brokers"
+	HideTopic       = "hide-topic"
 )
 
 // ClientKinds are the names of those kinds, each with its effect.
@@ -37,7 +46,23 @@ var ClientKinds = [][2]string{
 	{LoseResponse, "The broker applies the next requests of an API, and the connection closes in " +
 		"place of the response."},
 	{CountRequests, "Requests of an API are counted, and nothing else changes."},
+	{LoseRequest, "The connection closes at the next requests of an API, and the broker never " +
+		"sees them."},
+	{ThrottleRequest, "The responses to the next requests of an API carry a throttle time, as " +
+		"if the client had exceeded a quota."},
+	{EvictMember, "The member that sends the next request of an API is removed from its group " +
+		"just before that request."},
+	{HideLeader, "The next Metadata responses show partitions without a leader."},
+	{HideBroker, "The next Metadata responses lack one broker, and its partitions have no leader."},
+	{HideBrokers, "The next Metadata responses list no broker, and no partition has a leader."},
+	{HideTopic, "The next Metadata responses show topics as unknown."},
 }
+
+// The limits of a throttle time, which responses have in 32 bits of milliseconds.
+const (
+	leastThrottle = Duration(time.Millisecond)
+	mostThrottle  = Duration(24 * 24 * time.Hour)
+)
 
 // IsOfClient reports whether the fault's kind is one of ClientKinds.
 func (f *Fault) IsOfClient() bool {
@@ -74,7 +99,7 @@ func (f *Fault) checkFields() error {
 		{"count", f.Count != 0, isOfRequests},
 		{"error", f.Error != "", f.Kind == FailRequest},
 		{"applied", f.Applied, f.Kind == FailRequest},
-		{"delay", f.Delay != 0, f.Kind == DelayRequest},
+		{"delay", f.Delay != 0, f.Kind == DelayRequest || f.Kind == ThrottleRequest},
 	} {
 		if field.isSet && !field.isAllowed {
 			return fmt.Errorf("%s takes no %s", f.Kind, field.name)
@@ -86,7 +111,9 @@ func (f *Fault) checkFields() error {
 // newClientFault validates a fault of ClientKinds, and fills in its defaults.
 func newClientFault(order Fault) (f *clientFault, err error) {
 	f = &clientFault{Fault: order}
-	f.Hits = 0
+	if f.Hits = 0; f.API == "" && f.isOfMetadata() {
+		f.API = kmsg.Metadata.Name()
+	}
 	switch {
 	case f.For < 0 || f.For > Duration(untilHealed):
 		return nil, fmt.Errorf("a fault cannot last for %s", f.For)
@@ -100,6 +127,9 @@ func newClientFault(order Fault) (f *clientFault, err error) {
 		return nil, fmt.Errorf("count is %d: it must be positive, or -1 for all requests", f.Count)
 	case f.Kind == DelayRequest && (f.Delay <= 0 || f.Delay > Duration(untilHealed)):
 		return nil, errors.New("delay-request needs a delay of up to a year, such as 5s")
+	case f.Kind == ThrottleRequest && (f.Delay < leastThrottle || f.Delay > mostThrottle):
+		return nil, fmt.Errorf("throttle-request needs a delay from %s to %s, and has %s",
+			leastThrottle, mostThrottle, f.Delay)
 	case f.Count == 0 && f.Kind == CountRequests:
 		f.Count = -1
 	case f.Count == 0:
@@ -108,8 +138,14 @@ func newClientFault(order Fault) (f *clientFault, err error) {
 	if f.api, err = errorreply.ParseAPI(f.API); err != nil {
 		return nil, err
 	}
-	if f.Topic != "" && !errorreply.HasTopics(f.api) {
+	switch {
+	case f.Topic != "" && !errorreply.HasTopics(f.api):
 		return nil, fmt.Errorf("%s requests name no topic", f.API)
+	case f.isOfMetadata() && f.api != kmsg.Metadata:
+		return nil, fmt.Errorf("%s changes only Metadata, not %s", f.Kind, f.API)
+	case f.Kind == EvictMember && !slices.Contains(memberAPIs, f.api):
+		return nil, fmt.Errorf("evict-member needs an api that checks a group's member, such as "+
+			"Heartbeat or OffsetCommit, not %s", f.API)
 	}
 	if err = f.checkFields(); err == nil && f.Kind == FailRequest {
 		err = f.parseError()

@@ -3,9 +3,6 @@ package serve
 import (
 	"strings"
 	"testing"
-
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func TestClientFaultsThatCannotWorkAreRejected(t *testing.T) {
@@ -35,18 +32,5 @@ func TestClientFaultsThatCannotWorkAreRejected(t *testing.T) {
 		if api.status == 200 || !strings.Contains(api.body, c[2]) {
 			t.Errorf("%s: %d %s, want %q", c[1], api.status, api.body, c[2])
 		}
-	}
-}
-
-func TestDrawnErrorsSpareRequestsThatKafkaWouldNotFail(t *testing.T) {
-	produce := func(acks int16, sequence int32) kmsg.Request {
-		batch := kmsg.RecordBatch{Length: 49, Magic: 2, ProducerID: 1, FirstSequence: sequence}
-		partitions := []kmsg.ProduceRequestTopicPartition{{Records: batch.AppendTo(nil)}}
-		topics := []kmsg.ProduceRequestTopic{{Partitions: partitions}}
-		return &kmsg.ProduceRequest{Version: 9, Acks: acks, Topics: topics}
-	}
-	f := clientFault{code: kerr.NotEnoughReplicas.Code}
-	if !f.isFairFor(produce(-1, 1)) || f.isFairFor(produce(1, 1)) || f.isFairFor(produce(-1, 0)) {
-		t.Error("NOT_ENOUGH_REPLICAS must hit only acks=all, and not a producer's first batch")
 	}
 }

@@ -21,7 +21,7 @@ type conn struct {
 	client    string // the client id of its first request
 	hasClient bool
 	heldBy    *clientFault
-	partial   []partialFailure // that wait for the broker's response
+	rewrites  []rewrite // in the order of their requests
 
 	mu      sync.Mutex
 	out     []byte // answers that are still to be written, with their sizes

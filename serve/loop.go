@@ -153,7 +153,9 @@ func (s *Server) end() {
 func (s *Server) Answered(id int, frame []byte) {
 	if c := s.conns[id]; c != nil {
 		s.mayHaveArrivals = true
-		c.answer(c.withFailedTopics(frame))
+		if frame = c.rewritten(frame); frame != nil {
+			c.answer(frame)
+		}
 	}
 }
 

@@ -25,6 +25,13 @@ type SenderObserver interface {
 	OnSender(client, server net.Addr)
 }
 
+// HitObserver is an Observer that also learns which faults hit.
+type HitObserver interface {
+	Observer
+	// OnHit is called whenever a fault of ClientKinds hits a request, after OnRequest.
+	OnHit(label string)
+}
+
 // observe shows a request to the observer, unless the broker has closed its connection.
 func (s *Server) observe(a *arrival) {
 	if s.observer == nil || s.conns[a.conn.id] == nil {

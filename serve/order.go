@@ -37,7 +37,7 @@ type Fault struct {
 	Count   int      `json:"count,omitempty"`
 	Error   string   `json:"error,omitempty"`   // of fail-request: a name or a code
 	Applied bool     `json:"applied,omitempty"` // the broker handles a failed request
-	Delay   Duration `json:"delay,omitempty"`   // of delay-request
+	Delay   Duration `json:"delay,omitempty"`   // of delay-request and throttle-request
 	Hits    int      `json:"hits,omitempty"`    // requests so far; only in results
 }
 

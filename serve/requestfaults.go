@@ -7,17 +7,11 @@ import (
 
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/internal/kafka/errorreply"
+	"github.com/lockstep/lockstep/internal/kafka/transient"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-// partialFailure is a request that has failed for one topic, while the broker handles the others.
-type partialFailure struct {
-	header errorreply.Header
-	topic  errorreply.Topic
-	failed kmsg.Response
-}
 
 // request is a request that faults may change.
 type request struct {
@@ -57,6 +51,9 @@ func (s *Server) intercept(c *conn, in *schedule.Input) {
 		if f.Hits++; f.Hits == f.Count {
 			f.ends = min(f.ends, max(s.live.Now(), f.lastDue))
 		}
+		if o, ok := s.observer.(HitObserver); ok {
+			o.OnHit(f.Label)
+		}
 	}
 }
 
@@ -67,16 +64,34 @@ func (s *Server) hit(f *clientFault, r *request) bool {
 		f.Kind != CountRequests && r.input.Label != "" {
 		return false
 	}
+	isHit := s.change(f, r)
+	if isHit && f.Kind != CountRequests {
+		r.input.Label = f.Label
+	}
+	return isHit
+}
+
+// change does to a request what the fault's kind does, and reports whether it could.
+func (s *Server) change(f *clientFault, r *request) bool {
 	topic := s.topic(f.Topic)
 	switch {
 	case f.Kind == FailRequest:
 		return s.fail(f, r, topic)
-	case !topic.IsIn(r.body()), f.Kind == LoseResponse && !hasResponse(r.body()):
+	case f.isOfMetadata():
+		return s.hide(f, r)
+	case !topic.IsIn(r.body()):
 		return false
+	case f.Kind == EvictMember:
+		return s.evict(f, r)
+	case f.Kind == ThrottleRequest:
+		return r.throttle(time.Duration(f.Delay))
 	case f.Kind == LoseResponse:
-		r.input.Label, r.input.Lost = f.Label, true
+		r.input.Lost = hasResponse(r.body())
+		return r.input.Lost
+	case f.Kind == LoseRequest:
+		s.disconnect(r.conn, f)
 	case f.Kind == DelayRequest:
-		r.input.Label, r.input.By = f.Label, time.Duration(f.Delay)
+		r.input.By = time.Duration(f.Delay)
 		if f.lastDue = s.live.Now() + r.input.By; !slices.Contains(f.conns, r.conn) {
 			f.conns = append(f.conns, r.conn)
 		}
@@ -84,8 +99,27 @@ func (s *Server) hit(f *clientFault, r *request) bool {
 	return true
 }
 
+// throttle has the response carry a throttle time, and reports whether it has a field for that.
+func (r *request) throttle(d time.Duration) bool {
+	set := func(resp kmsg.Response) {
+		if resp, ok := resp.(kmsg.SetThrottleResponse); ok {
+			resp.SetThrottle(int32(d.Milliseconds()))
+		}
+	}
+	sample := r.body().ResponseKind()
+	plain := sample.AppendTo(nil)
+	if set(sample); !hasResponse(r.body()) || slices.Equal(plain, sample.AppendTo(nil)) {
+		return false
+	}
+	r.rewrite(set)
+	return true
+}
+
 // fail gives a request the fault's error, and reports whether it could.
 func (s *Server) fail(f *clientFault, r *request, topic errorreply.Topic) bool {
+	if f.isFair && !transient.Fits(r.body(), f.Error, f.Applied) {
+		return false
+	}
 	fetch, _ := r.body().(*kmsg.FetchRequest)
 	if fetch != nil && fetch.SessionEpoch > 0 && !errorreply.IsOfFetchSession(f.code) {
 		// An incremental fetch does not list its partitions. Evict its session, as a broker may at
@@ -95,7 +129,7 @@ func (s *Server) fail(f *clientFault, r *request, topic errorreply.Topic) bool {
 		r.respond(evicted, false)
 		return false
 	}
-	if !topic.IsIn(r.body()) || f.isFair && !f.isFairFor(r.body()) {
+	if !topic.IsIn(r.body()) {
 		return false
 	}
 	failed, rest := topic.Fail(r.body(), f.code)
@@ -115,39 +149,9 @@ func (s *Server) fail(f *clientFault, r *request, topic errorreply.Topic) bool {
 		if !f.Applied || fetch != nil {
 			r.input.Frame = wire.AppendRequest(nil, rest, r.CorrelationID, r.Client)
 		}
-		r.conn.partial = append(r.conn.partial, partialFailure{r.Header, topic, failed})
+		r.rewrite(func(resp kmsg.Response) { topic.Merge(resp, failed) })
 	}
 	return true
-}
-
-// isFairFor reports whether a correct application can cope with the fault's error for a request.
-func (f *clientFault) isFairFor(req kmsg.Request) bool {
-	is := func(e *kerr.Error) bool { return f.code == e.Code }
-	switch r := req.(type) {
-	case *kmsg.FetchRequest:
-		return !is(kerr.KafkaStorageError) || r.Version >= 6
-	case *kmsg.ProduceRequest:
-		needsReplicas := is(kerr.NotEnoughReplicas) || is(kerr.NotEnoughReplicasAfterAppend) ||
-			is(kerr.RequestTimedOut)
-		return (!needsReplicas || r.Acks == -1) &&
-			(!is(kerr.KafkaStorageError) || r.Version >= 4) && (f.Applied || !hasFirstBatch(r))
-	}
-	return true
-}
-
-// hasFirstBatch reports whether an idempotent producer begins to write to a partition. If only
-// that batch fails, a broker accepts the next one in flight, and the retry is out of order.
-func hasFirstBatch(req *kmsg.ProduceRequest) bool {
-	for _, topic := range req.Topics {
-		for _, p := range topic.Partitions {
-			var batch kmsg.RecordBatch
-			err := batch.ReadFrom(p.Records)
-			if err == nil && batch.ProducerID >= 0 && batch.FirstSequence == 0 {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 func hasResponse(req kmsg.Request) bool {
@@ -162,19 +166,4 @@ func (s *Server) topic(name string) errorreply.Topic {
 		t.ID = img.Topic(name).ID
 	}
 	return t
-}
-
-// withFailedTopics completes the broker's response to a request that has failed for one topic.
-func (c *conn) withFailedTopics(frame []byte) []byte {
-	if len(c.partial) == 0 || !c.partial[0].header.IsAnsweredBy(frame) {
-		return frame
-	}
-	p := c.partial[0]
-	c.partial = c.partial[1:]
-	resp := p.header.ReadResponse(frame)
-	if resp == nil {
-		return frame
-	}
-	p.topic.Merge(resp, p.failed)
-	return p.header.Frame(resp)
 }

@@ -46,6 +46,11 @@ const ctlUsage = `ctl VERB [ARGUMENTS]
   fail-request API ERROR       fail the next request, as in Produce NOT_ENOUGH_REPLICAS
   delay-request API 5s         have the next request reach the broker late
   lose-response API            apply the next request, and close the connection
+  lose-request API             close the connection before the broker sees the next request
+  throttle-request API 2s      give the next response a throttle time
+  evict-member API             remove the next request's member from its group first
+  hide-leader|hide-broker|hide-brokers|hide-topic
+                               have the next Metadata response lack that
   count-requests API           only count requests
   hits LABEL                   print how many requests such a fault has hit
   wait hits LABEL              wait until it has hit --count requests

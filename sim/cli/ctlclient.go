@@ -12,10 +12,12 @@ func (o *ctlFlags) clientFaultArguments(delay *string) []*string {
 	switch f := &o.fault; f.Kind {
 	case serve.FailRequest:
 		return []*string{&f.API, &f.Error}
-	case serve.DelayRequest:
+	case serve.DelayRequest, serve.ThrottleRequest:
 		return []*string{&f.API, delay}
-	case serve.LoseResponse, serve.CountRequests:
+	case serve.LoseResponse, serve.CountRequests, serve.LoseRequest, serve.EvictMember:
 		return []*string{&f.API}
+	case serve.HideLeader, serve.HideBroker, serve.HideBrokers, serve.HideTopic:
+		return nil
 	default:
 		return []*string{&f.Client}
 	}

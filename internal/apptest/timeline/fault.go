@@ -9,6 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/lockstep/lockstep/sim/trace"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -47,10 +48,20 @@ func (b *builder) onFaultInput(in *schedule.Input, at scheduler.Instant) {
 	}
 }
 
+// effects has the kinds of fault that leave only their label on a request.
+var effects = map[string]string{
+	serve.ThrottleRequest: "the response to its %s has a throttle time",
+	serve.EvictMember:     "its member is removed from the group just before its %s",
+	serve.HideLeader:      "the response to its %s shows partitions without a leader",
+	serve.HideBroker:      "the response to its %s lacks a broker",
+	serve.HideBrokers:     "the response to its %s lists no broker",
+	serve.HideTopic:       "the response to its %s shows topics as unknown",
+}
+
 // onHit reports what a fault does to one request.
 func (b *builder) onHit(in *schedule.Input, c *call) {
 	var effect string
-	switch {
+	switch kind, _, _ := strings.Cut(b.clientFaults[in.Label], " "); {
 	case in.Lost:
 		effect = "the broker handles its %s, and the response is lost"
 	case c.isFaked:
@@ -59,6 +70,8 @@ func (b *builder) onHit(in *schedule.Input, c *call) {
 		effect = "the broker handles its %s, and an error replaces the response"
 	case in.By > 0:
 		effect = "its %s is delayed by " + in.By.String()
+	case effects[kind] != "":
+		effect = effects[kind]
 	case in.Label != "":
 		effect = "its %s fails, at least for one of its topics"
 	default:

@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/internal/kafka/errorreply"
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/serve"
 	"github.com/lockstep/lockstep/sim/client"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
@@ -151,6 +152,9 @@ func (b *builder) onRequest(in *schedule.Input, at scheduler.Instant) {
 		return
 	}
 	req := msg.(*wire.Request)
+	if in.Label != "" && string(req.ClientID) == serve.Evictor {
+		return // a fault has sent it, and the member's own request gets the line
+	}
 	c := &call{Request: req, client: string(req.ClientID), conn: b.conns[in.Conn], sent: at}
 	c.isFaked, c.losesResponse = in.Response != nil && !in.Applied, in.Lost
 	b.streaks.lastRequest[c.client] = at
