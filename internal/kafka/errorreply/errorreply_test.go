@@ -93,6 +93,14 @@ func TestCodeIsWhereClientsLookForIt(t *testing.T) {
 		{kmsg.OffsetFetch, 9, kerr.NotCoordinator, "Groups.16"},
 		{kmsg.OffsetFetch, 7, kerr.UnstableOffsetCommit, "Topics.Partitions.88"},
 		{kmsg.OffsetFetch, 9, kerr.UnstableOffsetCommit, "Groups.Topics.Partitions.88"},
+		{kmsg.OffsetFetch, 9, kerr.StaleMemberEpoch, "Groups.113"},
+		{kmsg.OffsetFetch, 10, kerr.UnknownTopicID, "Groups.Topics.Partitions.100"},
+		{kmsg.OffsetForLeaderEpoch, 4, kerr.FencedLeaderEpoch, "Topics.Partitions.74"},
+		{kmsg.LeaveGroup, 5, kerr.NotCoordinator, "16"},
+		{kmsg.ShareFetch, 1, kerr.NotLeaderForPartition, "Topics.Partitions.6"},
+		{kmsg.ShareFetch, 1, kerr.ShareSessionNotFound, "122"},
+		{kmsg.ShareAcknowledge, 1, kerr.UnknownTopicID, "Topics.Partitions.100"},
+		{kmsg.ShareAcknowledge, 1, kerr.InvalidShareSessionEpoch, "123"},
 		{kmsg.FindCoordinator, 3, kerr.CoordinatorNotAvailable, "15"},
 		{kmsg.FindCoordinator, 4, kerr.CoordinatorNotAvailable, "Coordinators.15"},
 		{kmsg.AddPartitionsToTxn, 3, kerr.ConcurrentTransactions, "Topics.Partitions.51"},
@@ -116,6 +124,11 @@ func TestResponseNamesTheElementsOfItsRequest(t *testing.T) {
 	left := rest.(*kmsg.DeleteTopicsRequest).TopicNames
 	if len(topics) != 1 || *topics[0].Topic != "b" || !slices.Equal(left, []string{"a"}) {
 		t.Errorf("%+v failed, and %v is left", topics, left)
+	}
+	epochs := New(sampleOverWire(t, kmsg.OffsetForLeaderEpoch, 4), 74)
+	end := epochs.(*kmsg.OffsetForLeaderEpochResponse).Topics[0].Partitions[0]
+	if end.LeaderEpoch != -1 || end.EndOffset != -1 {
+		t.Errorf("%+v", end)
 	}
 	add := &kmsg.AddPartitionsToTxnRequest{Version: 3}
 	add.Topics = []kmsg.AddPartitionsToTxnRequestTopic{{Topic: "a", Partitions: []int32{4}}}

@@ -79,14 +79,22 @@ func hasLeaderEpochs(req kmsg.Request) bool {
 // needsHighWatermark reports whether a ListOffsets requests no partition's earliest offset.
 func needsHighWatermark(req kmsg.Request) bool {
 	const earliest, earliestLocal = -2, -4
+	return !hasTimestamp(req, func(t int64) bool { return t == earliest || t == earliestLocal })
+}
+
+func searchesByTime(req kmsg.Request) bool {
+	return !hasTimestamp(req, func(t int64) bool { return t < 0 })
+}
+
+func hasTimestamp(req kmsg.Request, is func(int64) bool) bool {
 	for _, t := range req.(*kmsg.ListOffsetsRequest).Topics {
 		for _, p := range t.Partitions {
-			if p.Timestamp == earliest || p.Timestamp == earliestLocal {
-				return false
+			if is(p.Timestamp) {
+				return true
 			}
 		}
 	}
-	return true
+	return false
 }
 
 func continuesSession(req kmsg.Request) bool { return sessionEpoch(req) > 0 }

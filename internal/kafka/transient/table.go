@@ -62,6 +62,7 @@ var table = map[kmsg.Key][]entry{
 		rejected(oldLeaderEpoch, since(4), hasLeaderEpochs),
 		rejected(newLeaderEpoch, since(4), hasLeaderEpochs),
 		rejected(unknownTopic), rejected(storageError),
+		rejected("REQUEST_TIMED_OUT", searchesByTime), // in tiered storage
 	},
 	kmsg.OffsetForLeaderEpoch: {
 		rejected(notLeader),
@@ -77,11 +78,15 @@ var table = map[kmsg.Key][]entry{
 	},
 	kmsg.FindCoordinator: {rejected(unavailable)},
 
-	kmsg.JoinGroup: {rejected(moved), rejected(loading), rejected(unavailable)},
-	// A loading coordinator returns REBALANCE_IN_PROGRESS for SyncGroup, and accepts a Heartbeat.
+	kmsg.JoinGroup: {
+		rejected(moved), rejected(loading), rejected(unavailable),
+		rejected(rebalancing), // the group changes to the consumer protocol
+	},
 	kmsg.SyncGroup: {
 		rejected(rebalancing), rejected(moved), rejected(unavailable), rejected(oldGeneration),
+		rejected(loading),
 	},
+	// A loading coordinator accepts a Heartbeat.
 	kmsg.Heartbeat: {
 		rejected(rebalancing), rejected(moved), rejected(unavailable), rejected(oldGeneration),
 	},

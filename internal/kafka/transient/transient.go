@@ -43,7 +43,8 @@ func Fits(req kmsg.Request, name string, isApplied bool) bool {
 	if i < 0 {
 		i = slices.IndexFunc(entries, func(e entry) bool { return e.Name == name })
 	}
-	return i < 0 || !slices.ContainsFunc(entries[i].needs, func(c condition) bool { return !c(req) })
+	isUnmet := func(c condition) bool { return !c(req) }
+	return i < 0 || !slices.ContainsFunc(entries[i].needs, isUnmet)
 }
 
 // entry is an error, and the conditions that a request must all meet to get it.
