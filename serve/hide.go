@@ -38,15 +38,17 @@ func (s *Server) hide(f *clientFault, r *request) bool {
 		case f.Kind == HideTopic:
 			hideTopics(req, resp, isHit)
 		default:
-			hideBrokers(resp, func(id int32) bool { return f.Kind == HideBrokers || id == *f.hidden })
+			hideBrokers(resp, func(id int32) bool {
+				return f.Kind == HideBrokers || id == *f.hidden
+			})
 		}
 	})
 	return true
 }
 
 // chooseHidden chooses the broker that a fault hides from its first hit on, and reports whether
-// there is one. It prefers a leader of the fault's topic, then of a requested topic, and then of any
-// topic that is not internal.
+// there is one. It prefers a leader of the fault's topic, then of a requested topic, and then of
+// any topic that is not internal.
 func (s *Server) chooseHidden(f *clientFault, req *kmsg.MetadataRequest) bool {
 	img := s.live.Cluster().NewestImage()
 	if f.hidden != nil || img == nil {

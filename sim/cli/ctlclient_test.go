@@ -29,6 +29,15 @@ func TestCtlFailsRequestsAndCountsThem(t *testing.T) {
 	if out := s.ctl("heal"); out != "over: zombie-client other\nover: delay-request Fetch by 5s\n" {
 		t.Error(out)
 	}
+	s.ctl("lose-request", "EndTxn")
+	s.ctl("throttle-request", "Fetch", "2s")
+	s.ctl("evict-member", "Heartbeat")
+	s.ctl("hide-topic", "--topic", "other")
+	if out := s.ctl("heal"); out != "over: lose-request EndTxn\n"+
+		"over: throttle-request Fetch by 2s\n"+
+		"over: evict-member Heartbeat\nover: hide-topic Metadata on other\n" {
+		t.Error(out)
+	}
 	s.ctl("stop")
 	s.end()
 	last := lastObject(t, "replay", file, "--quiet", "--json")

@@ -20,7 +20,7 @@ type Fault struct {
 	Requests
 	Error   string   `json:"error,omitempty"`   // of fail-request: a name or a code
 	Applied bool     `json:"applied,omitempty"` // the broker applies a failed request
-	Delay   Duration `json:"delay,omitempty"`   // of delay-request
+	Delay   Duration `json:"delay,omitempty"`   // of delay-request and throttle-request
 }
 
 // Requests selects the next requests of an API.
