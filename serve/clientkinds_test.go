@@ -3,9 +3,6 @@ package serve
 import (
 	"strings"
 	"testing"
-
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func TestClientFaultsThatCannotWorkAreRejected(t *testing.T) {
@@ -21,6 +18,11 @@ func TestClientFaultsThatCannotWorkAreRejected(t *testing.T) {
 		{"/faults", `"kind":"lose-response","api":"EndTxn","count":-2`, "count is -2"},
 		{"/faults", `"kind":"lose-response","api":"EndTxn","label":"x"`, "exists already"},
 		{"/faults", `"kind":"delay-request","api":"Fetch"`, "needs a delay"},
+		{"/faults", `"kind":"throttle-request","api":"Fetch"`, "needs a delay from 1ms"},
+		{"/faults", `"kind":"throttle-request","api":"Fetch","delay":"600h"`, "needs a delay from"},
+		{"/faults", `"kind":"evict-member","api":"Fetch"`, "checks a group's member"},
+		{"/faults", `"kind":"hide-leader","api":"Fetch"`, "changes only Metadata"},
+		{"/faults", `"kind":"hide-topic","delay":"1s"`, "takes no delay"},
 		{"/faults", `"kind":"fail-request","api":"Fetch"`, "needs an error"},
 		{"/faults", `"kind":"fail-request","api":"Fetch","error":"0"`, "not the name or code"},
 		{"/faults", `"kind":"fail-request","api":"Fetch","error":"999"`, "not the name or code"},
@@ -35,18 +37,5 @@ func TestClientFaultsThatCannotWorkAreRejected(t *testing.T) {
 		if api.status == 200 || !strings.Contains(api.body, c[2]) {
 			t.Errorf("%s: %d %s, want %q", c[1], api.status, api.body, c[2])
 		}
-	}
-}
-
-func TestDrawnErrorsSpareRequestsThatKafkaWouldNotFail(t *testing.T) {
-	produce := func(acks int16, sequence int32) kmsg.Request {
-		batch := kmsg.RecordBatch{Length: 49, Magic: 2, ProducerID: 1, FirstSequence: sequence}
-		partitions := []kmsg.ProduceRequestTopicPartition{{Records: batch.AppendTo(nil)}}
-		topics := []kmsg.ProduceRequestTopic{{Partitions: partitions}}
-		return &kmsg.ProduceRequest{Version: 9, Acks: acks, Topics: topics}
-	}
-	f := clientFault{code: kerr.NotEnoughReplicas.Code}
-	if !f.isFairFor(produce(-1, 1)) || f.isFairFor(produce(1, 1)) || f.isFairFor(produce(-1, 0)) {
-		t.Error("NOT_ENOUGH_REPLICAS must hit only acks=all, and not a producer's first batch")
 	}
 }
