@@ -47,7 +47,9 @@ func (s *Server) reach() time.Duration {
 		s.pace.leapTo(now + stride)
 		return now + stride
 	}
-	if due := s.pace.due(); due > now {
+	// The real clock is always ahead of the last step. If the loop only followed it up to an event
+	// that a client waits for, it would spin.
+	if due := s.pace.due(); due > now && (s.inBubble || s.next() <= due) {
 		return min(due, max(now+stride, s.next())) // where nothing happens a stride may be long
 	}
 	return min(s.pace.allowed(s.live.AwaitedUntil()), s.next())

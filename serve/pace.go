@@ -53,6 +53,7 @@ type pace struct {
 	speed Speed
 	base  time.Duration // of the simulation, at since
 	since time.Time
+	lead  time.Duration // how far the simulation may run ahead of its pace; manual time has no pace
 	// granted is how far manual time passes because of what clients have asked. Some answers are to
 	// ask again later, and later has to come.
 	granted time.Duration
@@ -64,11 +65,19 @@ const grant = 100 * time.Millisecond
 // asked takes notice of a request.
 func (p *pace) asked(now time.Duration) { p.granted = now + grant }
 
-// mostAhead bounds how far the simulation runs ahead of its pace. Manual time has no pace.
-const mostAhead = time.Second
+// The leads. On the real clock the simulation makes up only for the lateness of timers: a long lead
+// would stop it for as long afterwards, while clients' timeouts run.
+const (
+	leadInBubble = time.Second
+	realLead     = 2 * time.Millisecond
+)
 
-func newPace(speed Speed, now time.Duration) pace {
-	return pace{speed: speed, base: now, since: time.Now()}
+func newPace(speed Speed, now time.Duration, inBubble bool) pace {
+	p := pace{speed: speed, base: now, since: time.Now(), lead: realLead}
+	if inBubble {
+		p.lead = leadInBubble
+	}
+	return p
 }
 
 // due is how far the simulation has to have come by now.
@@ -82,7 +91,7 @@ func (p *pace) allowed(awaited time.Duration) time.Duration {
 	if p.speed == Manual {
 		return max(due, awaited, p.granted)
 	}
-	return max(due, min(awaited, due+mostAhead))
+	return max(due, min(awaited, due+p.lead))
 }
 
 // rests says whether the simulation has nothing to do until the wall clock has moved on. The wall

@@ -8,7 +8,7 @@ import (
 // TestSimulationRestsUntilSomethingIsDue also while the wall clock is ahead of it, as it always is.
 func TestSimulationRestsUntilSomethingIsDue(t *testing.T) {
 	second := time.Second
-	behind := pace{speed: Wall, since: time.Now().Add(-second)} // a second is due at least
+	behind := pace{speed: Wall, since: time.Now().Add(-second), lead: second} // a second is due at least
 	for _, c := range []struct {
 		name          string
 		pace          pace

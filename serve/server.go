@@ -102,7 +102,7 @@ func Start(o Options) (*Server, error) {
 		closeAll(o.Doors)
 		return nil, err
 	}
-	s.live, s.pace = live, newPace(o.Speed, live.Now())
+	s.live, s.pace = live, newPace(o.Speed, live.Now(), o.InBubble)
 	if err := s.attend(); err != nil {
 		s.end()
 		return nil, err
