@@ -141,6 +141,33 @@ func (b *builder) describeStreaks() {
 		}
 	}
 	b.entries = slices.DeleteFunc(b.entries, func(e entry) bool { return covered[e.failed] })
+	b.describeAbandoned()
+}
+
+// describeAbandoned reports a retriable error after which a client never tries again, although it
+// goes on with other requests. Writes have their own lines.
+func (b *builder) describeAbandoned() {
+	const sendsOnFor = 10 * time.Second
+	described := map[*call]bool{}
+	for _, k := range b.streaks.all {
+		c := last(k.calls)
+		if k.end != unresolved || len(k.calls) >= fewestErrors || !isRetriable(k.code) || described[c] ||
+			!slices.Contains(lookups, k.api) || b.streaks.lastRequest[k.client].Sub(c.ended) < sendsOnFor {
+			continue
+		}
+		described[c] = true
+		b.add(entry{
+			at: c.ended, client: k.client, kind: Error, weight: notable,
+			say: text(fmt.Sprintf("gets %s for %s%s, with no success afterwards", errorName(k.code),
+				k.api.Name(), subjectsOf([]*streak{k}))),
+		})
+	}
+}
+
+// lookups are the requests without which a client cannot begin to read or write.
+var lookups = []kmsg.Key{
+	kmsg.FindCoordinator, kmsg.OffsetFetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch,
+	kmsg.InitProducerID,
 }
 
 func describeStreak(group []*streak) entry {
