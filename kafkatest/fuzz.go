@@ -27,6 +27,11 @@ type T = testing.TB
 // environment variable LOCKSTEP_SEEDS overrides it. Default: 20.
 func Seeds(n int) Option { return func(o *options) { o.fuzz.seeds = n } }
 
+// SweepFor is the real time in which Fuzz begins the points of its sweep, the likeliest first. Each
+// point is one run of the test. With 0 there is no sweep. Default: a minute with InMemory, unless
+// there are no seeds; otherwise 0.
+func SweepFor(d time.Duration) Option { return func(o *options) { o.fuzz.sweepFor = &d } }
+
 // Workers is the number of runs that Fuzz has in parallel. Use 1 if runs share state, such as a
 // database or a global variable. Default: GOMAXPROCS, and at least 4 with sockets.
 func Workers(n int) Option { return func(o *options) { o.fuzz.workers = n } }
@@ -44,10 +49,10 @@ func Timeout(d time.Duration) Option { return func(o *options) { o.fuzz.timeout 
 // and the test's name.
 func RegressionDir(dir string) Option { return func(o *options) { o.fuzz.dir = dir } }
 
-// KeepGoing has Fuzz run all seeds, also after a failure. It reports one failure for each cause.
+// KeepGoing has Fuzz run all points and seeds, also after a failure. It reports one failure for each cause.
 func KeepGoing() Option { return func(o *options) { o.fuzz.keepGoing = true } }
 
-// Without names kinds of fault that Fuzz does not draw, such as "outage".
+// Without names kinds of fault that Fuzz omits, such as "outage".
 func Without(kinds ...string) Option {
 	return func(o *options) { o.fuzz.without = append(o.fuzz.without, kinds...) }
 }
@@ -56,6 +61,7 @@ func Without(kinds ...string) Option {
 type fuzzOptions struct {
 	seeds, workers        int
 	longestFault, timeout time.Duration
+	sweepFor              *time.Duration // nil: the default
 	dir                   string
 	keepGoing             bool
 	without               []string
@@ -65,6 +71,9 @@ type fuzzOptions struct {
 // Fuzz runs test once for each seed, against a fresh cluster with that seed's faults. It shrinks
 // the first failure, saves it as a regression file under testdata, and fails t. Later calls replay
 // these files before their seeds. Seed sets the first seed.
+//
+// With InMemory or SweepFor a sweep precedes the seeds. It runs the test with each transient error
+// and each other fault of a request, at every request that the application sends.
 //
 // Faults begin at the application's requests. Requests of client ids that start with "lockstep"
 // trigger none, and after Heal("") no further fault begins. The test must report to its own T, and
@@ -152,6 +161,11 @@ func (o *options) search(test string) (s appfuzz.Options, err error) {
 		LongestFault: cmp.Or(f.longestFault, longestFault), Timeout: f.timeout,
 		ShrinkFor: 5 * time.Minute, Repeats: repeats, Dir: cmp.Or(f.dir, regressionDir(test)),
 		KeepGoing: f.keepGoing, Without: f.without,
+	}
+	if f.sweepFor != nil {
+		s.SweepFor = max(*f.sweepFor, 0)
+	} else if o.inMemory && f.seeds > 0 {
+		s.SweepFor = time.Minute
 	}
 	if f.longestFault == 0 && f.timeout == 0 { // a limit may leave no time for an outage
 		s.OutageFor = appfuzz.DefaultOutage

@@ -86,7 +86,7 @@ func (s *Server) change(f *clientFault, r *request) bool {
 	case f.Kind == ThrottleRequest:
 		return r.throttle(time.Duration(f.Delay))
 	case f.Kind == LoseResponse:
-		r.input.Lost = hasResponse(r.body())
+		r.input.Lost = errorreply.HasResponse(r.body())
 		return r.input.Lost
 	case f.Kind == LoseRequest:
 		s.disconnect(r.conn, f)
@@ -101,17 +101,12 @@ func (s *Server) change(f *clientFault, r *request) bool {
 
 // throttle has the response carry a throttle time, and reports whether it has a field for that.
 func (r *request) throttle(d time.Duration) bool {
-	set := func(resp kmsg.Response) {
-		if resp, ok := resp.(kmsg.SetThrottleResponse); ok {
-			resp.SetThrottle(int32(d.Milliseconds()))
-		}
-	}
-	sample := r.body().ResponseKind()
-	plain := sample.AppendTo(nil)
-	if set(sample); !hasResponse(r.body()) || slices.Equal(plain, sample.AppendTo(nil)) {
+	if !errorreply.HasThrottle(r.body()) {
 		return false
 	}
-	r.rewrite(set)
+	r.rewrite(func(resp kmsg.Response) {
+		resp.(kmsg.SetThrottleResponse).SetThrottle(int32(d.Milliseconds()))
+	})
 	return true
 }
 
@@ -138,7 +133,7 @@ func (s *Server) fail(f *clientFault, r *request, topic errorreply.Topic) bool {
 	}
 	r.input.Label = f.Label
 	switch {
-	case !hasResponse(r.body()): // a broker reports errors of acks=0 by closing the connection
+	case !errorreply.HasResponse(r.body()): // a broker reports errors of acks=0 by closing the connection
 		if f.Applied {
 			s.input(*r.input)
 		}
@@ -152,11 +147,6 @@ func (s *Server) fail(f *clientFault, r *request, topic errorreply.Topic) bool {
 		r.rewrite(func(resp kmsg.Response) { topic.Merge(resp, failed) })
 	}
 	return true
-}
-
-func hasResponse(req kmsg.Request) bool {
-	produce, ok := req.(*kmsg.ProduceRequest)
-	return !ok || produce.Acks != 0
 }
 
 // topic finds a topic's id, by which newer requests name it.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,7 +26,8 @@ saved as a regression file, which later calls replay before their seeds.
 With --app, COMMAND is the application itself, and also gets LOCKSTEP_INSTANCE, LOCKSTEP_RUN_DIR and,
 for HTTP, PORT. lockstep writes its input, kills, pauses, stops and adds instances, and checks the
 output. An input record has an id such as id-000017, which its output must have in the key, the
-value or a header.
+value or a header. Before the seeds, a sweep tries each transient error and each other fault of a
+request at every request that the application sends.
 
 Without --app, COMMAND is your own test. A non-zero exit code or a timeout is a failure. Clusters
 that it starts with lockstep serve, or with Lockstep's clients, get the run's faults.
@@ -37,6 +39,12 @@ LOCKSTEP_ADMIN_PASSWORD.
 Exit codes: 0 passed, 1 failed, 2 usage, 3 the test fails without any fault, 130 interrupted.
 `
 
+// The defaults of --app. With them a transactional pipeline takes less than ten minutes on two cores.
+const (
+	defaultSweep = 5 * time.Minute
+	mostAppRuns  = 24
+)
+
 // testFlags are the flags of lockstep test.
 type testFlags struct {
 	appfuzz.Options
@@ -44,6 +52,7 @@ type testFlags struct {
 	cluster serveFlags
 	seeds   seedRange
 	replay  []string
+	known   []string
 	asJSON  bool
 }
 
@@ -53,14 +62,19 @@ func (o *testFlags) define(f *pflag.FlagSet) {
 	f.SetInterspersed(false) // the flags after COMMAND are its own
 	o.app.define(f)
 	f.Var(&o.seeds, "seeds", "seeds to run: a number, or a range; 0 only replays the regression files")
-	f.IntVar(&o.Workers, "workers", max(runtime.NumCPU(), 4), "number of runs in parallel")
+	f.Var((*duration)(&o.SweepFor), "sweep-for", "time in which the sweep begins points, the "+
+		"likeliest first; 0 skips it. Default: 5m with --app, unless --seeds is 0; otherwise 0")
+	f.IntVar(&o.Workers, "workers", max(runtime.NumCPU(), 4), "number of runs in parallel. Without "+
+		"this flag, --app has up to 24 while the machine has room")
+	f.StringArrayVar(&o.known, "known", nil, "accept the library's bug with this `name`, or the "+
+		"failures with this text; may be repeated")
 	f.Var((*duration)(&o.LongestFault), "longest-fault", "longest duration of a fault; choose "+
 		"more than the application's session and request timeouts. Without this flag and "+
 		"--timeout, an outage of all brokers lasts a minute")
-	f.StringSliceVar(&o.Without, "without", nil, "`kinds` of fault that seeds do not draw, "+
-		"separated by commas")
-	f.BoolVar(&o.KeepGoing, "keep-going", false, "run all seeds, and report one failure for each "+
-		"cause")
+	f.StringSliceVar(&o.Without, "without", nil, "`kinds` of fault that the seeds and the sweep "+
+		"omit, separated by commas")
+	f.BoolVar(&o.KeepGoing, "keep-going", false, "run all points and seeds, and report one "+
+		"failure for each cause")
 	f.Var((*duration)(&o.Timeout), "timeout", "time limit of one run. Default: five times a run "+
 		"without faults, plus a minute, plus each fault's duration and a minute; with --app none")
 	f.Var((*duration)(&o.ShrinkFor), "shrink-for", "time limit for shrinking a failure, and "+
@@ -94,6 +108,10 @@ func (o *testFlags) complete(f *pflag.FlagSet) (err error) {
 		return errors.New("--dir is empty: it must name a directory")
 	case o.replay != nil && f.Changed("seeds"):
 		return errors.New("--replay cannot be used with --seeds: it runs no seeds")
+	case o.replay != nil && o.SweepFor > 0:
+		return errors.New("--replay cannot be used with --sweep-for: it runs no sweep")
+	case slices.Contains(o.known, ""):
+		return errors.New("--known is empty: it must name a bug, or have the text of a failure")
 	}
 	if err := o.app.complete(&o.cluster); err != nil {
 		return err
@@ -104,9 +122,25 @@ func (o *testFlags) complete(f *pflag.FlagSet) (err error) {
 	if !f.Changed("longest-fault") && o.Timeout == 0 { // a limit may leave no time for an outage
 		o.OutageFor = appfuzz.DefaultOutage
 	}
+	if o.RunsApplication && !f.Changed("workers") {
+		o.MostWorkers = mostAppRuns
+	}
 	if o.replay == nil {
-		o.Seeds = o.seeds.count
-		if o.Files, err = appfuzz.ReadDir(o.Dir); err == nil && o.Seeds == 0 && o.Files == nil {
+		if o.Seeds = o.seeds.count; o.RunsApplication && o.Seeds > 0 && !f.Changed("sweep-for") {
+			o.SweepFor = defaultSweep
+		}
+	}
+	err = o.readFiles()
+	for _, text := range o.known {
+		o.Files = append(o.Files, appfuzz.Known(text))
+	}
+	return err
+}
+
+func (o *testFlags) readFiles() (err error) {
+	if o.replay == nil {
+		o.Files, err = appfuzz.ReadDir(o.Dir)
+		if err == nil && o.Seeds == 0 && o.SweepFor == 0 && o.Files == nil {
 			err = fmt.Errorf("--seeds 0: %s has no regression files, so there is nothing to run", o.Dir)
 		}
 		return err

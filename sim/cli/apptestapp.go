@@ -16,7 +16,7 @@ import (
 type appFlags struct {
 	apprun.Options
 	inputs, outputs, samples, headers []string
-	exits                             string
+	exits, warnings                   string
 	own                               *pflag.FlagSet
 }
 
@@ -45,8 +45,11 @@ func (o *appFlags) define(all *pflag.FlagSet) {
 	f.IntVar(&o.Records, "records", 100, "number of input records; faults add some")
 	f.StringVar(&o.exits, "exits", "restart", "`effect` of an instance that exits by itself: "+
 		"restart or fail")
+	f.StringVar(&o.warnings, "warnings", "print", "`effect` of a warning about the application, "+
+		"such as an offset reset or a shutdown that hangs: print or fail")
 	f.Var((*duration)(&o.StuckAfter), "stuck-after", "time without progress and faults after which "+
-		"the application is stuck. Default: 75s plus its longest group or transaction timeout")
+		"the application is stuck; up to four times as long on a busy machine. Default: 75s, plus "+
+		"its longest group or transaction timeout if a fault may have to wait for that")
 	o.own = f
 	all.AddFlagSet(f)
 }
@@ -76,7 +79,9 @@ func (o *appFlags) complete(cluster *serveFlags) (err error) {
 		}
 		o.Outputs = append(o.Outputs, output)
 	}
-	switch o.ExitFails = o.exits == "fail"; {
+	switch o.ExitFails, o.WarningsFail = o.exits == "fail", o.warnings == "fail"; {
+	case !o.WarningsFail && o.warnings != "print":
+		return fmt.Errorf("--warnings %s: must be print or fail", o.warnings)
 	case !o.ExitFails && o.exits != "restart":
 		return fmt.Errorf("--exits %s: must be restart or fail", o.exits)
 	case o.Outputs == nil && (o.own.Changed("expect") || o.Ordered):

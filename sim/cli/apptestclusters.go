@@ -38,7 +38,7 @@ type testRun struct {
 	own      []*security // of clusters whose security differs from the run's
 }
 
-// runCluster is one cluster of a run. It implements serve.Observer.
+// runCluster is one cluster of a run. It implements serve.HitObserver.
 type runCluster struct {
 	run    *testRun
 	server *serve.Server
@@ -267,6 +267,13 @@ func (c *runCluster) OnSender(client, server net.Addr) {
 		defer c.run.observing.Unlock()
 		o.OnSender(client, server)
 	}
+}
+
+// OnHit implements serve.HitObserver.
+func (c *runCluster) OnHit(label string) {
+	c.run.observing.Lock()
+	defer c.run.observing.Unlock()
+	c.run.trial.Observer.OnHit(label)
 }
 
 // OnHealAll implements serve.Observer. The clusters of later tests still get faults.

@@ -23,6 +23,7 @@ func (c *requestCounter) OnRequest(*simrun.Live, int32, []byte) []serve.Fault {
 }
 
 func (c *requestCounter) OnHealAll() {}
+func (c *requestCounter) OnHit(string) {}
 
 func startTestRun(t *testing.T) (*testRun, *requestCounter) {
 	t.Helper()

@@ -50,14 +50,15 @@ func (o *Outcome) symptom() string { return cmp.Or(o.Symptom, symptomOf(o.Failur
 // cause is a way to fail, with the faults that it needs.
 type cause struct {
 	symptom string // empty: any
-	text    string // that the failure's reason or output contains, in place of the other fields
+	text    string // in the failure's reason or output, or a library bug's name; outranks the rest
 	steps   []Step
 }
 
 // explains reports whether a failed run has the symptom, and faults like all of the cause's.
 func (c *cause) explains(r *run) bool {
 	if c.text != "" {
-		return strings.Contains(r.Failure, c.text) || strings.Contains(r.Output, c.text)
+		return r.bug != nil && r.bug.Name == c.text ||
+			strings.Contains(r.Failure, c.text) || strings.Contains(r.Output, c.text)
 	}
 	// Older files have the words of a failed check as their symptom.
 	return slices.Contains([]string{"", r.symptom(), symptomOf(r.Failure)}, c.symptom) &&
@@ -68,6 +69,6 @@ func (c *cause) explains(r *run) bool {
 
 // isLike compares the kinds of two faults. A fault of requests also needs the same API and error.
 func (s Step) isLike(t Step) bool {
-	isOfRequests := s.isAimed() && !slices.Contains(instanceKinds, s.Aimed.Kind)
-	return s.kind() == t.kind() && (!isOfRequests || s.API == t.API && s.Aimed.Error == t.Aimed.Error)
+	return s.kind() == t.kind() &&
+		(!s.isOfRequests() || s.API == t.API && s.Aimed.Error == t.Aimed.Error)
 }

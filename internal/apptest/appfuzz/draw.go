@@ -57,16 +57,17 @@ var menu = []choice{
 	{1, Step{Own: MorePartitions}},
 }
 
-// checkKinds rejects a name that is not the kind of a fault that seeds draw.
+// checkKinds rejects a name that is not the kind of a fault of the seeds or the sweep.
 func checkKinds(names []string) error {
 	var kinds []string
 	for _, c := range menu {
 		kinds = append(kinds, c.kind())
 	}
+	kinds = append(kinds, sweptKinds...)
 	slices.Sort(kinds)
 	for _, name := range names {
 		if !slices.Contains(kinds, name) {
-			return fmt.Errorf("seeds draw no fault %q; they draw %s", name,
+			return fmt.Errorf("the seeds and the sweep have no fault %q; they have %s", name,
 				strings.Join(slices.Compact(kinds), ", "))
 		}
 	}
@@ -103,7 +104,7 @@ func (p profile) draw(seed uint64, o *Options) Plan {
 		plan.Steps = p.addStep(r, plan.Steps, only(choice.restartsInstance), o)
 	}
 	for range requestFaults {
-		plan.Steps = p.addStep(r, plan.Steps, only(choice.isOfRequests), o)
+		plan.Steps = p.addStep(r, plan.Steps, only(choice.isQuick), o)
 	}
 	return plan
 }
@@ -118,7 +119,7 @@ func (c choice) restartsInstance() bool {
 	return c.Own == KillInstance || c.Own == StopInstance || c.Own == RestartInstance
 }
 
-func (c choice) isOfRequests() bool {
+func (c choice) isQuick() bool {
 	return c.Aimed.Kind == serve.FailRequest || c.Aimed.Kind == serve.LoseResponse
 }
 
@@ -133,7 +134,7 @@ func (p profile) addStep(r *rand.Rand, steps []Step, choices []choice, o *Option
 		place = Step{Source: source.Source, Number: 1 + int(r.Float64()*float64(source.requests))}
 	}
 	choices = slices.DeleteFunc(slices.Clone(choices), func(c choice) bool {
-		return !isFairAt(place.API, c.Aimed.Kind)
+		return !p.isFairAt(place.API, c.Aimed.Kind)
 	})
 	if len(choices) == 0 {
 		return steps
@@ -141,7 +142,7 @@ func (p profile) addStep(r *rand.Rand, steps []Step, choices []choice, o *Option
 	step := weighted(r, choices, choice.chance).Step
 	step.Source, step.Number, step.IsSequel = place.Source, place.Number, place.IsSequel
 	if step.isAimed() {
-		step.Aimed = drawAimed(r, step.API, step.Aimed.Kind)
+		step.Aimed = p.drawAimed(r, step.API, step.Aimed.Kind)
 	}
 	step.Fault.For = step.drawDuration(r, o)
 	return append(steps, step)
@@ -165,7 +166,7 @@ func (p profile) allows(s *Step, o *Options) bool {
 // recoveryAPIs are the requests with which a client finds its way back after a fault.
 var recoveryAPIs = []kmsg.Key{
 	kmsg.Metadata, kmsg.FindCoordinator, kmsg.InitProducerID, kmsg.JoinGroup, kmsg.SyncGroup,
-	kmsg.OffsetFetch, kmsg.ListOffsets,
+	kmsg.OffsetFetch, kmsg.ListOffsets, kmsg.OffsetForLeaderEpoch,
 }
 
 // drawSequel draws the request of a fault that follows another one: the retry of that fault's

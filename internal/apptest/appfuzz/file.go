@@ -50,9 +50,12 @@ func ReadDir(dir string) (files []File, err error) {
 	return files, nil
 }
 
+// Known returns the equivalent of a file with the line "known TEXT".
+func Known(text string) File { return File{Name: text, IsKnown: true, knownText: text} }
+
 // ReadFile reads a regression file.
 func ReadFile(name string) (File, error) {
-	f := File{Name: name, Runs: 1, Plan: Plan{Seed: 1}}
+	f := File{Name: name, Runs: 1, Plan: Plan{Seed: 1, IsAwaited: true}}
 	text, err := textfile.Read(name)
 	if err != nil {
 		return f, err
@@ -74,10 +77,10 @@ func ReadFile(name string) (File, error) {
 
 func (f *File) parseLine(verb string, words []string) (err error) {
 	switch value := strings.Join(words, " "); verb {
-	case "at", "then":
+	case "at", "then", "retry":
 		step, err := parseStep(words)
-		if step.IsSequel = verb == "then"; step.IsSequel && f.Steps == nil {
-			return errors.New(`"then" needs a fault in an earlier line`)
+		if step.IsSequel, step.IsRetry = verb != "at", verb == "retry"; step.IsSequel && f.Steps == nil {
+			return fmt.Errorf("%q needs a fault in an earlier line", verb)
 		}
 		f.Steps = append(f.Steps, step)
 		return err
@@ -94,8 +97,8 @@ func (f *File) parseLine(verb string, words []string) (err error) {
 			return fmt.Errorf("runs %q: must be between 1 and %d", value, maxRuns)
 		}
 	default:
-		return fmt.Errorf("a line of a regression file starts with seed, runs, at, then, symptom "+
-			"or known, not %q", verb)
+		return fmt.Errorf("a line of a regression file starts with seed, runs, at, then, retry, "+
+			"symptom or known, not %q", verb)
 	}
 	return nil
 }

@@ -16,13 +16,23 @@ import (
 const sparedPrefix = "lockstep"
 
 // injector counts the requests of one run, and begins the faults of its plan. It implements
-// serve.Observer. Its fields may be read after the cluster has stopped.
+// serve.HitObserver. Its fields may be read after the cluster has stopped.
 type injector struct {
 	plan     []Step
 	pending  []Step
 	injected []Step // in the order in which they began, but a sequel follows its step directly
-	activity activity
+	activity *activity
 	err      error // of a step that does not fit the cluster
+
+	unhit     map[string]bool // the labels of the faults that have begun, and have hit no request yet
+	reaction  *activity       // the requests after the last fault
+	changes   int             // see Faults
+	isAwaited bool            // see Plan
+	// heartbeatOf is the source of a heartbeat that has had a fault, until it sends the next.
+	heartbeatOf *Source
+	from        Source           // of the current request
+	receiver    int32            // of the current request
+	receivers   map[string]int32 // of the requests that have had a fault, by its label
 
 	application Application // nil if the test runs the application itself
 	// sequelStarts has, by a sequel's index, the count of its source when the step before it began.
@@ -36,13 +46,81 @@ type injector struct {
 
 func newInjector(p Plan) *injector {
 	in := &injector{
-		plan: p.Steps, pending: slices.Clone(p.Steps), activity: newActivity(),
-		sequelStarts: map[int]int{},
+		activity: newActivity(), reaction: newActivity(), sequelStarts: map[int]int{},
+		unhit: map[string]bool{}, receivers: map[string]int32{}, isAwaited: p.IsAwaited,
 	}
-	for i := range in.pending {
-		in.pending[i].index = i
-	}
+	in.arm(p.Steps)
 	return in
+}
+
+// arm adds steps to the plan.
+func (in *injector) arm(steps []Step) {
+	for _, s := range steps {
+		s.index = len(in.plan)
+		in.plan, in.pending = append(in.plan, s), append(in.pending, s)
+	}
+}
+
+// isArmed reports whether a step waits for its request, and not for another step.
+func (in *injector) isArmed() bool {
+	return slices.ContainsFunc(in.pending, func(s Step) bool {
+		_, hasStart := in.sequelStarts[s.index]
+		return hasStart || !s.IsSequel
+	})
+}
+
+// hasHit reports whether the step with an index has begun, and has hit a request if it needs one.
+func (in *injector) hasHit(index int) bool {
+	return !in.unhit[in.plan[index].faultLabel()] &&
+		slices.ContainsFunc(in.injected, func(s Step) bool { return s.index == index })
+}
+
+// effective returns the steps that have begun, without those that have hit nothing.
+func (in *injector) effective() []Step {
+	steps := in.injected
+	for i, s := range slices.Backward(in.injected) {
+		if in.unhit[s.faultLabel()] {
+			steps = without(steps, i, i+1)
+		}
+	}
+	return steps
+}
+
+func (s *Step) faultLabel() string { return fmt.Sprintf("%s/step-%d", s.kind(), s.index+1) }
+
+// OnHit implements serve.HitObserver.
+func (in *injector) OnHit(label string) {
+	if in.unhit[label] {
+		delete(in.unhit, label)
+		in.onFault(label)
+	}
+}
+
+// onFault runs when the current request has had a fault.
+func (in *injector) onFault(label string) {
+	in.receivers[label] = in.receiver
+	in.changes++
+	in.reaction = newActivity()
+	if from := in.from; slices.Contains(heartbeatAPIs, from.API) {
+		in.heartbeatOf = &from
+	}
+}
+
+// note counts the current request.
+func (in *injector) note(l *simrun.Live, from Source, frame []byte) {
+	in.from, in.activity.brokers = from, len(l.Cluster().Machines)
+	in.activity.add(from)
+	in.activity.sample(from, frame)
+	if in.isAwaited {
+		in.reaction.add(from)
+		in.reaction.sample(from, frame)
+	}
+	if in.heartbeatOf != nil && *in.heartbeatOf == from {
+		in.heartbeatOf = nil
+		if in.isAwaited {
+			in.changes++
+		}
+	}
 }
 
 // OnHealAll implements serve.Observer.
@@ -55,13 +133,16 @@ func (in *injector) OnRequest(l *simrun.Live, broker int32, frame []byte) (begin
 	if !ok || in.isHealed || IsSpared(from.Client) {
 		return nil
 	}
-	in.activity.add(from)
+	in.receiver = broker
+	in.note(l, from, frame)
 	in.pending = slices.DeleteFunc(in.pending, func(s Step) bool {
 		if !in.isDue(&s, from) || !s.isAimed() && !in.isFair(l, &s, broker) {
 			return false
 		}
 		if s.isAimed() {
-			begin = append(begin, s.aimAt(from.Client))
+			f := s.aimAt(from.Client)
+			f.Label = s.faultLabel()
+			begin = append(begin, f)
 		}
 		hasBegun, err := in.begin(l, &s, broker)
 		if err != nil {
@@ -79,6 +160,11 @@ func (in *injector) OnRequest(l *simrun.Live, broker int32, frame []byte) (begin
 func IsSpared(client string) bool { return strings.HasPrefix(client, sparedPrefix) }
 
 func (in *injector) isDue(s *Step, from Source) bool {
+	if s.IsRetry {
+		if broker, hasHit := in.receivers[in.plan[s.index-1].faultLabel()]; !hasHit || broker != in.receiver {
+			return false
+		}
+	}
 	before, hasStart := in.sequelStarts[s.index]
 	return s.API == from.API && (s.Client == "" || s.Client == from.Client) &&
 		(hasStart || !s.IsSequel) && in.activity.counts[s.Source] >= before+s.Number
@@ -86,7 +172,12 @@ func (in *injector) isDue(s *Step, from Source) bool {
 
 // addInjected lists a step that has begun, and starts to count the requests for its sequel.
 func (in *injector) addInjected(s Step) {
-	s.began = in.activity.counts[s.Source]
+	if s.began = in.activity.counts[s.Source]; s.isOfRequests() {
+		in.unhit[s.faultLabel()] = true
+		in.changes++
+	} else {
+		in.onFault(s.faultLabel())
+	}
 	at := len(in.injected)
 	if s.IsSequel {
 		at = 1 + slices.IndexFunc(in.injected, func(t Step) bool { return t.index == s.index-1 })

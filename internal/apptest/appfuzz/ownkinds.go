@@ -119,6 +119,7 @@ func moveLeaders(l *simrun.Live, s *Step, broker int32) (faults []schedule.Fault
 // leaderAPIs are the APIs that are about the leaders of the application's partitions.
 var leaderAPIs = []kmsg.Key{
 	kmsg.Produce, kmsg.Fetch, kmsg.ListOffsets, kmsg.Metadata, kmsg.ShareFetch, kmsg.ShareAcknowledge,
+	kmsg.OffsetForLeaderEpoch,
 }
 
 func (s Step) formatOwn() string {

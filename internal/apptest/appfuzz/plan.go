@@ -17,6 +17,9 @@ import (
 type Plan struct {
 	Seed  uint64
 	Steps []Step
+	// IsAwaited: the run of an application keeps it busy until each step has met its request. A seed
+	// has many steps, and may draw requests that never come.
+	IsAwaited bool
 }
 
 func (p Plan) withSeed(seed uint64) Plan { return Plan{Seed: seed, Steps: p.Steps} }
@@ -27,7 +30,9 @@ type Step struct {
 	Number int // of the request among those of its source, from 1
 	// IsSequel: Number counts only the requests after the begin of the plan's previous step.
 	IsSequel bool
-	Fault    schedule.Fault
+	// IsRetry: the step is a sequel, and waits for a request to the broker of that previous fault.
+	IsRetry bool
+	Fault   schedule.Fault
 	// Aimed is a fault of a client or of requests, if it has a kind. Its duration is Fault.For, and
 	// the rest of Fault is unused.
 	Aimed serve.Fault
@@ -44,12 +49,17 @@ type Step struct {
 func without(steps []Step, i, j int) []Step {
 	rest := slices.Delete(slices.Clone(steps), i, j)
 	if i < len(rest) && i < j && rest[i].IsSequel {
-		rest[i].IsSequel, rest[i].Number = false, max(rest[i].began, 1)
+		rest[i].IsSequel, rest[i].IsRetry, rest[i].Number = false, false, max(rest[i].began, 1)
 	}
 	return rest
 }
 
 func (s *Step) isAimed() bool { return s.Aimed.Kind != "" }
+
+// isOfRequests reports whether the fault has an effect only if it hits a request.
+func (s *Step) isOfRequests() bool {
+	return s.isAimed() && !slices.Contains(instanceKinds, s.Aimed.Kind)
+}
 
 func (s *Step) kind() string { return cmp.Or(s.Own, s.Aimed.Kind, s.Fault.Kind.String()) }
 
@@ -69,7 +79,9 @@ func (s Step) String() string {
 		from = " from " + quoteWord(s.Client)
 	}
 	verb, fault := "at", schedule.FormatFault(s.Fault)
-	if s.IsSequel {
+	if s.IsRetry {
+		verb = "retry"
+	} else if s.IsSequel {
 		verb = "then"
 	}
 	if s.isAimed() {
@@ -80,7 +92,7 @@ func (s Step) String() string {
 	return fmt.Sprintf("%s %s %d%s fault %s", verb, s.API.Name(), s.Number, from, fault)
 }
 
-// parseStep reads the words after "at" or "then".
+// parseStep reads the words after "at", "then" or "retry".
 func parseStep(words []string) (s Step, err error) {
 	if len(words) > 3 && words[2] == "from" {
 		s.Client = words[3]

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/kafka/errorreply"
+	"github.com/lockstep/lockstep/internal/kafka/transient"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -18,6 +20,7 @@ var weights = map[kmsg.Key]int{
 	kmsg.JoinGroup: 1, kmsg.SyncGroup: 1, kmsg.OffsetFetch: 1, kmsg.ListOffsets: 1,
 	kmsg.Heartbeat: 1, kmsg.ConsumerGroupHeartbeat: 1, kmsg.ShareGroupHeartbeat: 1,
 	kmsg.StreamsGroupHeartbeat: 1, kmsg.Metadata: 1, kmsg.FindCoordinator: 1,
+	kmsg.OffsetForLeaderEpoch: 1,
 }
 
 // activity counts the requests of one run.
@@ -26,10 +29,36 @@ type activity struct {
 	// busy is counts at the last write. Later requests are the polls of an idle application.
 	busy    map[Source]int
 	changed map[Source]bool // since the last write
+
+	// samples are the first requests of each API that has points. They show which faults fit.
+	samples  map[kmsg.Key][]kmsg.Request
+	software []string // the names and versions in ApiVersions
+	brokers  int
+	isMember bool // the application has joined a group
 }
 
-func newActivity() activity {
-	return activity{map[Source]int{}, map[Source]int{}, map[Source]bool{}}
+func newActivity() *activity {
+	return &activity{
+		counts: map[Source]int{}, busy: map[Source]int{}, changed: map[Source]bool{},
+		samples: map[kmsg.Key][]kmsg.Request{},
+	}
+}
+
+// sample keeps a request if it is one of its source's first.
+func (a *activity) sample(from Source, frame []byte) {
+	const perSource, perAPI = 8, 64
+	if a.counts[from] > perSource || len(a.samples[from.API]) == perAPI || !isSwept(from.API) {
+		return
+	}
+	req := errorreply.ReadRequest(frame)
+	if req == nil {
+		return
+	}
+	a.samples[from.API] = append(a.samples[from.API], req)
+	a.isMember = a.isMember || from.API == kmsg.JoinGroup || slices.Contains(heartbeatAPIs, from.API)
+	if versions, ok := req.(*kmsg.ApiVersionsRequest); ok {
+		a.software = append(a.software, versions.ClientSoftwareName+" "+versions.ClientSoftwareVersion)
+	}
 }
 
 // add counts a request for its client id and for all clients together.
@@ -71,7 +100,8 @@ func (p profile) hasWork() bool {
 type apiUse struct {
 	weight  int
 	sources []sourceUse
-	clients []string // of the first run, also those with random ids
+	clients []string          // of the first run, also those with random ids
+	errors  []transient.Error // that fit the requests
 }
 
 // isOfStreams reports whether Kafka Streams sends some of the requests.
@@ -91,6 +121,7 @@ type sourceUse struct {
 func newProfile(a, b *activity) (p profile) {
 	for _, api := range slices.Sorted(maps.Keys(weights)) {
 		use, all := apiUse{weight: weights[api]}, Source{API: api}
+		use.errors = errorsFor(api, a.samples[api])
 		unnamed := a.counts[all]
 		for s, n := range a.counts { // order: sorted below
 			if s.API == api {

@@ -69,8 +69,11 @@ func again(steps []Step) []Step {
 // the failed run in which the most faults began.
 func (k *shrinker) measure(ctx context.Context, steps []Step, n int) (rate Rate, failed *run,
 	_ error) {
+	if ctx.Err() != nil {
+		return rate, nil, ctx.Err()
+	}
 	k.report(false, "running the test %s with %s", count(n, "time"), count(len(steps), "fault"))
-	do := k.inTurn(Purpose{IsRepeat: true}, k.plan(steps))
+	do := k.inTurn(repeatTitle, Purpose{IsRepeat: true}, k.plan(steps))
 	err := k.each(ctx, uint64(n), do, func(r *run) bool {
 		if rate.Runs++; k.isAlike(r) {
 			if rate.Failed++; failed == nil || len(r.injected) > len(failed.injected) {

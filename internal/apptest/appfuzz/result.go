@@ -27,12 +27,14 @@ type Result struct {
 	Replayed int            `json:"filesPassed"`
 	Runs     int            `json:"runs"`           // of the test, for any purpose
 	Injected map[string]int `json:"faultsInjected"` // by seeds, for each kind
-	// Outdated are regression files that passed, but with a fault that began in none of the runs.
+	Sweep    *Coverage      `json:"sweep,omitempty"`
+	Warnings []Warning      `json:"warnings,omitempty"`
+	// Outdated are regression files that did not fail, but with a fault that hit in none of the runs.
 	Outdated []string `json:"outdatedFiles,omitempty"`
 	Failure  *Failure `json:"failure,omitempty"`
 	// Further are the failures after the first one, each with another cause.
 	Further []*Failure `json:"furtherFailures,omitempty"`
-	// Known has the regression files that are marked as known, and how many seeds failed like each.
+	// Known has the known causes by their file or text, and how many runs failed like each.
 	Known map[string]int `json:"knownFailures,omitempty"`
 	// SeedsWithoutFaults passed, but none of their faults began. Seeds does not count them.
 	SeedsWithoutFaults int `json:"seedsWithoutFaults,omitempty"`
@@ -46,8 +48,9 @@ type Result struct {
 	Missed int `json:"missedSignals,omitempty"`
 }
 
-// addRun counts what the application did in the run of a seed or a regression file.
+// addRun counts what the application did in the run of a seed, a sweep or a regression file.
 func (r *Result) addRun(run *run) {
+	r.addWarnings(run)
 	r.Restarts, r.Missed = r.Restarts+len(run.Exits), r.Missed+run.Missed
 	r.Records, r.Refused = r.Records+run.Records, r.Refused+run.Refused
 	for _, e := range run.Exits {
@@ -71,24 +74,28 @@ func (r *Result) Failures() []*Failure {
 
 // Failure is the smallest failed run.
 type Failure struct {
-	Seed         uint64   `json:"seed"`
-	Reason       string   `json:"reason"`
-	Faults       []string `json:"faults"` // as lines of a regression file
-	FaultsBefore int      `json:"faultsBeforeShrinking,omitempty"`
-	IsShrunk     bool     `json:"shrunk"` // the shrinker finished
-	Reproduced   Rate     `json:"reproduced,omitzero"`
-	File         string   `json:"file,omitempty"`
-	IsRegression bool     `json:"regression"` // File existed before
-	Recording    string   `json:"recording,omitempty"`
-	Output       string   `json:"output"`               // its end
-	OutputFile   string   `json:"outputFile,omitempty"` // has all of it
-	Report       string   `json:"report,omitempty"`     // an HTML file
-	OtherSeeds   []uint64 `json:"otherSeeds,omitempty"` // that failed with the same cause
-	Restarts     int      `json:"restarts,omitempty"`   // of instances that exited by themselves
-	Exits        []Exit   `json:"exits,omitempty"`
-	Refused      int      `json:"refusedRecords,omitempty"`
-	Dir          string   `json:"runDirectory,omitempty"` // with the input
-	ReplayRuns   int      `json:"replayRuns,omitempty"`   // that File asks for
+	Seed         uint64      `json:"seed"`
+	Point        string      `json:"point,omitempty"`       // of the sweep
+	OtherPoints  []string    `json:"otherPoints,omitempty"` // that failed in the same way
+	Reason       string      `json:"reason"`
+	Faults       []string    `json:"faults"` // as lines of a regression file
+	FaultsBefore int         `json:"faultsBeforeShrinking,omitempty"`
+	IsShrunk     bool        `json:"shrunk"` // the shrinker finished
+	Reproduced   Rate        `json:"reproduced,omitzero"`
+	File         string      `json:"file,omitempty"`
+	IsRegression bool        `json:"regression"` // File existed before
+	Recording    string      `json:"recording,omitempty"`
+	Output       string      `json:"output"`               // its end
+	OutputFile   string      `json:"outputFile,omitempty"` // has all of it
+	Report       string      `json:"report,omitempty"`     // an HTML file
+	OtherSeeds   []uint64    `json:"otherSeeds,omitempty"` // that failed with the same cause
+	Restarts     int         `json:"restarts,omitempty"`   // of instances that exited by themselves
+	Exits        []Exit      `json:"exits,omitempty"`
+	Refused      int         `json:"refusedRecords,omitempty"`
+	Dir          string      `json:"runDirectory,omitempty"` // with the input
+	ReplayRuns   int         `json:"replayRuns,omitempty"`   // that File asks for
+	KnownBug     *LibraryBug `json:"knownBug,omitempty"`
+	Sweep        *Coverage   `json:"-"` // for the report; may be nil
 	// Fate is what happened to the record that Reason names.
 	Fate timeline.Timeline `json:"fate,omitempty"`
 	// Timeline is the lines of the recording's timeline that most likely explain the failure.
@@ -118,62 +125,71 @@ func (r Rate) String() string {
 	return text
 }
 
-// String is the report for the user.
+// String is the report for the user. Without a failure, its last line is the verdict.
 func (r *Result) String() string {
 	var b strings.Builder
-	for _, name := range r.Outdated {
-		fmt.Fprintf(&b, "warning: %s may be outdated: one of its faults never began\n", name)
-	}
-	if r.SeedsWithoutFaults > 0 {
-		fmt.Fprintf(&b, "warning: no fault began in %s, which did not count as passed\n",
-			count(r.SeedsWithoutFaults, "seed"))
-	}
-	if r.Missed > 0 {
-		fmt.Fprintf(&b, "warning: %s of instances did not begin, because the sender of the request "+
-			"was no process of --app; signals do not reach a container\n", count(r.Missed, "fault"))
-	}
-	for _, name := range slices.Sorted(maps.Keys(r.Known)) {
-		fmt.Fprintf(&b, "known: %s was skipped, and explains %s\n", name,
-			count(r.Known[name], "failed seed"))
-	}
-	if r.Failure != nil {
-		r.Failure.write(&b)
-		for i, f := range r.Further {
-			fmt.Fprintf(&b, "\nFailure %d of %d: ", i+2, len(r.Further)+1)
-			f.write(&b)
-		}
-		return b.String()
+	if r.Sweep != nil {
+		b.WriteString(r.Sweep.String())
 	}
 	r.writeCounts(&b)
-	if r.Refused > 0 {
-		fmt.Fprintf(&b, "rejected: no instance acknowledged %d of %s\n", r.Refused,
-			count(r.Records, "record"))
+	for _, w := range r.Warnings {
+		b.WriteString(w.String())
 	}
-	if r.Restarts > 0 {
-		fmt.Fprintf(&b, "instances exited by themselves and were restarted: %s\n",
-			count(r.Restarts, "time"))
+	for _, name := range slices.Sorted(maps.Keys(r.Known)) {
+		fmt.Fprintf(&b, "known: %s explains %s\n", name, count(r.Known[name], "failure"))
 	}
-	for _, reason := range slices.Sorted(maps.Keys(r.Exits)) {
-		fmt.Fprintf(&b, "    %d× %s\n", r.Exits[reason], reason)
+	if r.Failure == nil {
+		return b.String() + r.lastLine()
+	}
+	r.Failure.write(&b)
+	for i, f := range r.Further {
+		fmt.Fprintf(&b, "\nFailure %d of %d: ", i+2, len(r.Further)+1)
+		f.write(&b)
 	}
 	return b.String()
 }
 
 func (r *Result) writeCounts(b *strings.Builder) {
-	if r.Seeds == 0 && r.Replayed > 0 { // only the faults of seeds are counted
-		fmt.Fprintf(b, "%s: %s\n", r.Verdict, count(r.Replayed, "regression file"))
-		return
-	}
-	total, kinds := 0, []string{}
+	var kinds []string
 	for _, kind := range slices.Sorted(maps.Keys(r.Injected)) {
-		total += r.Injected[kind]
 		kinds = append(kinds, fmt.Sprintf("%d %s", r.Injected[kind], kind))
 	}
-	fmt.Fprintf(b, "%s: %s and %s with %s\n", r.Verdict, count(r.Replayed, "regression file"),
-		count(r.Seeds, "seed"), count(total, "fault"))
-	if total > 0 {
+	if kinds != nil && r.Failure == nil {
 		fmt.Fprintf(b, "faults: %s\n", strings.Join(kinds, ", "))
 	}
+	if r.Refused > 0 && r.Failure == nil {
+		fmt.Fprintf(b, "rejected: no instance acknowledged %d of %s\n", r.Refused,
+			count(r.Records, "record"))
+	}
+}
+
+func (r *Result) lastLine() string {
+	var buts, parts []string
+	if len(r.Warnings) > 0 {
+		buts = append(buts, count(len(r.Warnings), "warning"))
+	}
+	if n := sum(r.Known); n > 0 {
+		buts = append(buts, count(n, "known failure"))
+	}
+	verdict := string(r.Verdict)
+	if buts != nil {
+		verdict += " with " + strings.Join(buts, " and ")
+	}
+	if parts = []string{count(r.Replayed, "regression file")}; r.Sweep != nil {
+		parts = append(parts, count(r.Sweep.Points.Reached, "point"), count(r.Sweep.Pairs.Reached, "pair"))
+	}
+	text := verdict + ": " + strings.Join(parts, ", ")
+	if r.Seeds > 0 || r.Replayed == 0 && r.Sweep == nil { // only the faults of seeds are counted
+		text += fmt.Sprintf(" and %s with %s", count(r.Seeds, "seed"), count(sum(r.Injected), "fault"))
+	}
+	return text + "\n"
+}
+
+func sum(counts map[string]int) (total int) {
+	for _, n := range counts {
+		total += n
+	}
+	return total
 }
 
 func (f *Failure) write(b *strings.Builder) {
@@ -183,12 +199,19 @@ func (f *Failure) write(b *strings.Builder) {
 		fmt.Fprintf(b, "the test fails without any fault: %s\n", f.Reason)
 	case f.IsRegression:
 		fmt.Fprintf(b, "the test fails with %s: %s\n", f.File, f.Reason)
+	case f.Point != "":
+		fmt.Fprintf(b, "the point \"%s\" fails: %s\n", f.Point, f.Reason)
 	default:
 		fmt.Fprintf(b, "seed %d fails with %s (%d before shrinking): %s\n",
 			f.Seed, count(len(f.Faults), "fault"), f.FaultsBefore, f.Reason)
 	}
 	for _, line := range f.Faults {
 		fmt.Fprintf(b, "    %s\n", line)
+	}
+	if bug := f.KnownBug; bug != nil {
+		fmt.Fprintf(b, "This looks like the known bug %s: %s.\n    %s\n    Workaround: %s\n"+
+			"    To accept it, pass --known %[1]s, or save the line \"known %[1]s\" as a regression file.\n",
+			bug.Name, bug.Summary, bug.Link, bug.Workaround)
 	}
 	output := strings.TrimRight(f.Output, "\r\n")
 	if output != "" && output != f.Reason && f.Fate == nil { // a fate says more, in fewer lines
@@ -213,6 +236,9 @@ func (f *Failure) write(b *strings.Builder) {
 		fmt.Fprintf(b, "Seeds that failed in the same way with such faults: %s\n",
 			strings.Trim(fmt.Sprint(f.OtherSeeds), "[]"))
 	}
+	if len(f.OtherPoints) > 0 {
+		fmt.Fprintf(b, "Points that failed in the same way: %s\n", some(f.OtherPoints))
+	}
 	switch {
 	case hasNoFault && f.isFlaky:
 		b.WriteString("Other runs without a fault passed, so this failure depends on timing: the " +
@@ -223,7 +249,7 @@ func (f *Failure) write(b *strings.Builder) {
 	case hasNoFault:
 		b.WriteString("The test is broken or flaky, or its parallel runs share a file, a port " +
 			"or a variable: try one worker.\n")
-	case !f.IsRegression:
+	case !f.IsRegression && (f.Point == "" || f.KnownBug == nil):
 		if !f.IsShrunk {
 			b.WriteString("Shrinking did not finish. ")
 		}

@@ -209,7 +209,7 @@ func TestSeedsDrawFaultsThatEndWhereTheApplicationIsBusy(t *testing.T) {
 		for range 100 {
 			a.add(Source{kmsg.Fetch, randomID})
 		}
-		return &a
+		return a
 	}
 	p := newProfile(record("c-17"), record("c-4"))
 	for seed := range uint64(300) {

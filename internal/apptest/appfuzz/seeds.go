@@ -3,6 +3,7 @@ package appfuzz
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 )
@@ -36,6 +37,10 @@ func (s *search) seeds(ctx context.Context, usual *activity, p profile) error {
 		}
 		return (s.KeepGoing || failed == nil) && len(early) < mostEarlyFailures
 	})
+	if n := s.result.SeedsWithoutFaults; n > 0 {
+		s.result.warn("seeds-without-faults", "no fault began in %s, which did not count as passed",
+			count(n, "seed"))
+	}
 	for _, r := range failed {
 		if s.result.Verdict != FailsWithoutFaults && !s.addToFailure(r) {
 			err = errors.Join(err, s.triage(ctx, r))
@@ -66,7 +71,8 @@ func (s *search) seeds(ctx context.Context, usual *activity, p profile) error {
 func (s *search) runSeed(ctx context.Context, seed uint64, usual *activity,
 	p profile) (*run, error) {
 	for attempt := 0; ; attempt++ {
-		r, err := s.once(ctx, p.draw(seed+uint64(attempt)<<32, &s.Options).withSeed(seed), Purpose{})
+		plan := p.draw(seed+uint64(attempt)<<32, &s.Options).withSeed(seed)
+		r, err := s.once(ctx, fmt.Sprint("seed ", seed), plan, Purpose{})
 		if err != nil {
 			return nil, err
 		}
@@ -89,12 +95,8 @@ func (s *search) countSeed(r *run, done int) (isNew bool) {
 		s.result.Injected[step.kind()]++
 	}
 	faults := count(len(r.injected), "fault")
-	known := slices.IndexFunc(s.known, func(k knownCause) bool { return k.explains(r) })
 	switch {
-	case r.failed() && known >= 0:
-		s.result.Known[s.known[known].file]++
-		s.report(false, "seed %d failed as known from %s: %s", r.plan.Seed, s.known[known].file,
-			r.Failure)
+	case r.failed() && s.accepts(r):
 	case r.failed() && len(r.injected) == 0:
 		s.report(false, "seed %d failed before its first fault: %s", r.plan.Seed, r.Failure)
 		return true
@@ -112,10 +114,26 @@ func (s *search) countSeed(r *run, done int) (isNew bool) {
 	return false
 }
 
+// accepts reports whether a known cause explains a failed run, and counts it then.
+func (s *search) accepts(r *run) bool {
+	i := slices.IndexFunc(s.known, func(k knownCause) bool { return k.explains(r) })
+	if i >= 0 {
+		s.result.Known[s.known[i].file]++
+		s.report(false, "%s failed as known from %s: %s", r.name(), s.known[i].file, r.Failure)
+	}
+	return i >= 0
+}
+
+// acceptsBug is accepts for a regression file, which only the name of a library's bug excuses.
+func (s *search) acceptsBug(r *run) bool {
+	isNamed := func(k knownCause) bool { return k.text == r.bug.Name }
+	return r.bug != nil && slices.ContainsFunc(s.known, isNamed) && s.accepts(r)
+}
+
 // addToFailure adds a run's seed to the first failure whose cause explains it, if there is one.
 func (s *search) addToFailure(r *run) bool {
 	for _, f := range s.result.Failures() {
-		if f.cause.explains(r) {
+		if f.cause.explains(r) || r.bug != nil && r.bug == f.KnownBug {
 			f.OtherSeeds = append(f.OtherSeeds, r.plan.Seed)
 			return true
 		}

@@ -10,6 +10,8 @@ import (
 // retries is how often a smaller plan must pass before the shrinker rejects it.
 const retries = 3
 
+const repeatTitle = "a repeat of the failure"
+
 var shrinking = Purpose{IsRepeat: true, IsShrinking: true}
 
 // triage shrinks a failure, measures how often it reproduces, and saves it. An interrupted triage
@@ -58,7 +60,9 @@ type shrinker struct {
 	best *run // Invariant: it failed.
 }
 
-func (k *shrinker) plan(steps []Step) Plan { return Plan{Seed: k.best.plan.Seed, Steps: steps} }
+func (k *shrinker) plan(steps []Step) Plan {
+	return Plan{Seed: k.best.plan.Seed, Steps: steps, IsAwaited: k.best.plan.IsAwaited}
+}
 
 func (k *shrinker) shrink(ctx context.Context) error {
 	if len(k.best.injected) > 1 {
@@ -112,7 +116,7 @@ func (k *shrinker) try(ctx context.Context, n int, candidates ...[]Step) (ok boo
 	}
 	why := shrinking
 	why.IsShrinking = len(candidates[0]) > 0 // a failure without faults is a result
-	err = k.each(ctx, uint64(n*len(plans)), k.inTurn(why, plans...), func(r *run) bool {
+	err = k.each(ctx, uint64(n*len(plans)), k.inTurn(repeatTitle, why, plans...), func(r *run) bool {
 		if ok = k.isAlike(r) || r.failed() && len(r.injected) == 0; ok {
 			k.best = r
 		}
@@ -149,7 +153,7 @@ func (k *shrinker) shorten(ctx context.Context) error {
 // tryReliably keeps a candidate only if it fails in every retry.
 func (k *shrinker) tryReliably(ctx context.Context, steps []Step) (ok bool, err error) {
 	var last *run
-	err = k.each(ctx, retries, k.inTurn(shrinking, k.plan(steps)), func(r *run) bool {
+	err = k.each(ctx, retries, k.inTurn(repeatTitle, shrinking, k.plan(steps)), func(r *run) bool {
 		if last = r; !k.isAlike(r) {
 			last = nil
 		}

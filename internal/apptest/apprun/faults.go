@@ -22,8 +22,9 @@ import (
 // observer follows the application's requests, and begins the faults that need an application. It
 // implements serve.SenderObserver and appfuzz.Application, on the simulation's loop.
 type observer struct {
-	serve.Observer // the injector
-	supervisor     *supervisor
+	serve.HitObserver // the injector
+	supervisor        *supervisor
+	rewinds           rewindWatch
 
 	// These are of the current request.
 	client, server net.Addr
@@ -41,13 +42,14 @@ func (o *observer) OnSender(client, server net.Addr) { o.client, o.server = clie
 func (o *observer) OnRequest(l *simrun.Live, broker int32, frame []byte) []serve.Fault {
 	if h, ok := errorreply.ReadHeader(frame); ok && !appfuzz.IsSpared(h.Client) {
 		o.clientID = h.Client
+		o.rewinds.onRequest(l, h, frame)
 		o.hasRequests.Store(true)
 		if h.API == kmsg.Fetch || h.API == kmsg.ShareFetch {
 			o.hasFetches.Store(true)
 		}
 		o.longestTimeout.Store(max(o.longestTimeout.Load(), int64(timeoutOf(h.API, frame))))
 	}
-	return o.Observer.OnRequest(l, broker, frame)
+	return o.HitObserver.OnRequest(l, broker, frame)
 }
 
 // timeoutOf is how many ms a group or a transaction may wait for the sender of a request.
@@ -82,7 +84,7 @@ func (o *observer) Strike(l *simrun.Live, kind string, d time.Duration) (bool, e
 	defer s.mu.Unlock()
 	var in *instance
 	if kind == appfuzz.AddInstance {
-		in = s.add()
+		in, o.rewinds.isShared = s.add(), true
 	} else if in = o.sender(); in == nil {
 		return false, nil
 	}

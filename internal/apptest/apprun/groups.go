@@ -16,7 +16,9 @@ type groups struct {
 	byTopic map[string]map[string]struct{} // the groups that have committed on a topic
 	commits map[groupPartition][]commit    // with growing offsets
 	// hasNewcomer: a group has members, and has committed nothing so far.
-	hasNewcomer bool
+	hasNewcomer   bool
+	hasAny        bool
+	isRebalancing bool // one of them is
 }
 
 type groupPartition struct {
@@ -31,13 +33,16 @@ type commit struct {
 }
 
 func newGroups(named []string) *groups {
-	return &groups{named, map[string]map[string]struct{}{}, map[groupPartition][]commit{}, false}
+	return &groups{
+		named: named, byTopic: map[string]map[string]struct{}{}, commits: map[groupPartition][]commit{},
+	}
 }
 
 // note takes the groups of the coordinators that are up.
 func (g *groups) note(all []serve.Group, now scheduler.Instant) {
-	g.hasNewcomer = false
+	g.hasNewcomer, g.hasAny, g.isRebalancing = false, len(all) > 0, false
 	for _, group := range all {
+		g.isRebalancing = g.isRebalancing || group.Members > 0 && group.State != "Stable"
 		g.hasNewcomer = g.hasNewcomer || g.named == nil && group.Members > 0 && len(group.Committed) == 0
 		for _, c := range group.Committed {
 			key := groupPartition{group.ID, event.Partition{Topic: c.Topic, Index: c.Partition}}
@@ -82,6 +87,22 @@ func (g *groups) passing(group string, p place) *commit {
 		return nil
 	}
 	return &all[at]
+}
+
+// latest returns a group's highest commit on a partition, or 0.
+func (g *groups) latest(group string, p event.Partition) int64 {
+	if all := g.commits[groupPartition{group, p}]; all != nil {
+		return all[len(all)-1].offset
+	}
+	return 0
+}
+
+// isPassed reports whether any group has committed after a record. Another group may have ended with
+// its instance.
+func (g *groups) isPassed(it *item) bool {
+	p := it.places[0]
+	passes := func(group string) bool { return g.latest(group, p.Partition) > p.offset }
+	return slices.ContainsFunc(g.of(p.Topic), passes)
 }
 
 // consumed returns when the last group committed after a record. It returns 0 before that, with a

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/serve"
@@ -130,15 +131,21 @@ func TestCommitsWithoutOutputAreNoProgressIfLossesAreAllowed(t *testing.T) {
 	}
 }
 
-func TestStopwatchLeavesOutTheTimeOfABusyMachine(t *testing.T) {
-	var late, starved, idle stopwatch
-	starved.starved = 3 // three threads have waited all the time
-	for range 100 {
-		late.count(100 * tick)
-		starved.count(tick)
-		idle.count(tick)
-	}
-	if idle.counted != 100*tick || late.counted != 200*tick || starved.counted != 10*tick {
-		t.Errorf("idle %s, late %s, starved %s", idle.counted, late.counted, starved.counted)
+func TestStopwatchDiscountsABusyMachineOnceAndAtMostToAQuarter(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		starved       float64
+		elapsed, want time.Duration
+	}{
+		{"idle", 0, tick, tick},
+		{"the run is late", 0, 4 * tick, 2 * tick},
+		{"the application waits", 0.5, tick, tick / 2},
+		{"both, for one reason", 0.5, 4 * tick, 2 * tick},
+		{"three threads wait all the time", 3, 40 * tick, 10 * tick},
+		{"the machine has slept", 0, time.Hour, 25 * tick},
+	} {
+		if got := (&stopwatch{starved: c.starved}).discount(c.elapsed); got != c.want {
+			t.Errorf("%s: %s, want %s", c.name, got, c.want)
+		}
 	}
 }

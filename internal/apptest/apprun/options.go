@@ -41,19 +41,20 @@ func (o Output) String() string {
 
 // Options describe an application. They have the names of the flags of lockstep test.
 type Options struct {
-	App       string // a line for the shell
-	Instances int
-	Inputs    []string // topics, or only Standard; empty with a Request
-	Request   *Request // that brings each record to an instance; may be nil
-	Join      bool     // each id is written to every input, and not to one of them
-	Outputs   []Output // none: only committed offsets show progress
-	Groups    []string // whose commits count; none: all that commit on an input
-	Expect    Guarantee
-	Ordered   bool
-	Check     string // a line for the shell; may be empty
-	Samples   Samples
-	Records   int  // written at a steady rate; faults and the final probes add more
-	ExitFails bool // an instance that exits by itself fails the run
+	App          string // a line for the shell
+	Instances    int
+	Inputs       []string // topics, or only Standard; empty with a Request
+	Request      *Request // that brings each record to an instance; may be nil
+	Join         bool     // each id is written to every input, and not to one of them
+	Outputs      []Output // none: only committed offsets show progress
+	Groups       []string // whose commits count; none: all that commit on an input
+	Expect       Guarantee
+	Ordered      bool
+	Check        string // a line for the shell; may be empty
+	Samples      Samples
+	Records      int  // written at a steady rate; faults and the final probes add more
+	ExitFails    bool // an instance that exits by itself fails the run
+	WarningsFail bool // so does each warning
 	// StuckAfter is how long a run waits for progress while no fault is active. 0: derived from
 	// the timeouts in the application's requests.
 	StuckAfter time.Duration

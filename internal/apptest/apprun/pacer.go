@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 )
 
 const (
@@ -23,6 +24,9 @@ const (
 	// shortPatience is for a line that the application has acknowledged, for a group to notice an
 	// added partition, and for a new group's first commit.
 	shortPatience = 10 * time.Second
+	// reachLimit is how long the input flows for a fault that waits for its request. It outlasts two
+	// default intervals of heartbeats and of automatic commits.
+	reachLimit = 12 * time.Second
 	// startAttempts is how often the application may exit, per instance, before its first record.
 	startAttempts = 3
 	// A burst has burstPerPartition records for each output partition. A sticky partitioner sends
@@ -35,7 +39,8 @@ const (
 // The input begins with a probe, which is one record for each lane. The steady input follows when
 // the application has handled a record. After the last fault the pacer probes again. A lane is
 // alive if the application has handled a burst of records that were written after that fault. The
-// application has caught up when all lanes are alive and no record is missing.
+// application has caught up when all lanes are alive and no record is missing. In a sweep the next
+// point then follows, and the input flows only during its faults.
 type pacer struct {
 	*Run
 	view
@@ -49,28 +54,37 @@ type pacer struct {
 	probed     map[string]bool // the lanes that have a record from calmFrom on
 	knownLanes []string        // when the instances were last started together
 
+	clock    stopwatch
 	progress int
-	quiet    stopwatch     // since the last progress or fault
-	reported time.Duration // of quiet, when the user was last told what the run waits for
+	quiet    time.Duration // since the last progress or fault
+	armedFor time.Duration // since a fault has last changed
+	status   appfuzz.Status
+
+	episode       episode
+	commit        commitWait
+	lastHeartbeat int // the value of Changes at which the wait for a heartbeat has timed out
 }
 
 // untilCaughtUp returns nil, nil if the application has done all that it will do.
 func (p *pacer) untilCaughtUp(ctx context.Context) (*finding, error) {
-	p.resetCalm()
+	if p.resetCalm(); p.trial.IsSweep() {
+		p.steady = p.options.Records
+	}
 	for {
 		isFeederIdle := p.feeder.isIdle()
 		if err := p.update(); err != nil {
 			return nil, err
 		}
 		found, err := p.judgeExits()
-		if found = cmp.Or(found, p.ledger.duplicated()); found != nil || err != nil {
+		if found = cmp.Or(found, p.ledger.duplicated(), p.failedWarning()); found != nil || err != nil {
 			return found, err
 		}
 		if hasWritten := p.feed(); !hasWritten && !p.isDisturbed {
-			if isOver, found, err := p.judgeWait(isFeederIdle); isOver {
+			if isOver, found, err := p.judgeCalm(isFeederIdle); isOver {
 				return found, err
 			}
 		}
+		p.publishStatus()
 		if err := sleep(ctx, tick); err != nil {
 			return nil, err
 		}
@@ -82,27 +96,79 @@ func (p *pacer) update() error {
 	if err != nil {
 		return err
 	}
-	if v.begun != p.begun {
+	elapsed := p.clock.lap(p.supervisor.processes())
+	if v.Changes != p.Changes {
 		p.faultAt = time.Now()
 	}
-	if v.isDisturbed || v.begun != p.begun || len(v.lanes) != len(p.lanes) {
-		v.isDisturbed = true // also a fault that has ended within one tick
+	if p.armedFor += elapsed; v.isDisturbed || v.Changes != p.Changes || len(v.lanes) != len(p.lanes) {
+		v.isDisturbed, p.armedFor = true, 0 // also a fault that has ended within one tick
+		p.waitFor("the end of a fault", 0, 0)
+	}
+	if p.view = v; !v.isDisturbed && v.IsArmed && p.armedFor < p.reach() {
+		p.isDisturbed, p.faultAt = true, time.Now()
+		p.waitFor("the request of a fault", p.armedFor, p.reach())
+	}
+	if p.isDisturbed {
 		p.resetCalm()
 	}
-	if p.view = v; p.knownLanes == nil {
+	if p.knownLanes == nil {
 		p.knownLanes = v.lanes
 	}
-	if progress := p.ledger.progress(); progress != p.progress {
-		p.progress = progress
-		p.quiet.reset()
-	}
-	p.quiet.run(p.supervisor.processes())
+	p.noteProgress()
+	p.pass(elapsed)
+	p.noteWarnings(p.Faults, !p.IsPrompt)
 	return p.supervisor.tend()
+}
+
+// reach leaves the application time to start.
+func (p *pacer) reach() time.Duration {
+	if p.progress == 0 {
+		return p.patience()
+	}
+	return reachLimit
+}
+
+func (p *pacer) noteProgress() {
+	progress := p.ledger.progress()
+	if progress == p.progress {
+		return
+	}
+	if p.progress == 0 {
+		p.armedFor = 0
+		p.episode.first = id(len(p.ledger.items) + 1)
+	}
+	if p.quiet >= leastStall {
+		p.episode.stalled += p.quiet
+	}
+	p.progress, p.quiet = progress, 0
+}
+
+func (p *pacer) pass(elapsed time.Duration) {
+	p.quiet += elapsed
+	if p.commit.isWaiting {
+		p.commit.waited += elapsed
+	}
+	if p.ledger.groups.isRebalancing && !p.isDisturbed {
+		p.episode.rebalancing += elapsed
+	}
+	p.watchSleepers(elapsed)
 }
 
 func (p *pacer) resetCalm() {
 	p.calmFrom, p.probeAfter, p.probed = id(len(p.ledger.items)+1), 0, map[string]bool{}
-	p.quiet.reset()
+	p.quiet, p.commit = 0, commitWait{}
+}
+
+func (p *pacer) waitFor(what string, waited, patience time.Duration) {
+	p.status = appfuzz.Status{WaitsFor: what, Waited: waited, Patience: patience}
+}
+
+// publishStatus counts an application that has not started after some time as idle.
+func (p *pacer) publishStatus() {
+	s := p.status
+	s.WaitsFor, s.Point = cmp.Or(s.WaitsFor, "the application's first record"), p.Point
+	s.IsIdle = (p.progress > 0 || p.quiet >= leastStall) && !p.clock.isStarved()
+	p.trial.SetStatus(s)
 }
 
 // judgeExits fails an application that cannot start, or that must not exit.
@@ -117,7 +183,7 @@ func (p *pacer) judgeExits() (*finding, error) {
 		return nil, fmt.Errorf("cannot run the application: %s", p.journal.lastMessage())
 	case p.options.ExitFails:
 		return &finding{reason: last.instance + " exits by itself with " + last.reason}, nil
-	case p.begun == 0 && p.progress == 0 && len(exits) >= startAttempts*p.options.Instances:
+	case p.Begun == 0 && p.progress == 0 && len(exits) >= startAttempts*p.options.Instances:
 		return &finding{reason: "the application exits before it has handled a record, with " +
 			last.reason + p.portHint()}, nil
 	}
@@ -140,6 +206,7 @@ func (p *pacer) feed() bool {
 			p.write(nil)
 			p.steady++
 		}
+		p.waitFor("the end of the input", 0, 0)
 		p.resetCalm()
 		return true
 	case p.isDisturbed:
@@ -152,7 +219,8 @@ func (p *pacer) feed() bool {
 			p.write(nil)
 		}
 		p.resetCalm()
-	case p.quiet.counted >= p.probeAfter:
+	case p.pausesInput():
+	case p.quiet >= p.probeAfter:
 		p.probeAfter = max(2*p.probeAfter, time.Second)
 		alive, _ := p.aliveLanes()
 		return p.probe(alive)

@@ -39,6 +39,8 @@ type Run struct {
 	inputs, outputs []*topicReader
 	began, ended    scheduler.Instant // of the recording
 	finding         *finding
+	warnings        warnings
+	habits          appfuzz.Habits // of this run
 }
 
 // Unfit are the kinds of fault that this system lacks, or that break the guarantee by themselves.
@@ -56,7 +58,8 @@ func (o *Options) Unfit() (kinds []string) {
 func New(o *Options, t appfuzz.Trial) *Run {
 	r := &Run{options: o, trial: t, ledger: ledger{options: o, groups: newGroups(o.Groups)}}
 	r.supervisor.options, r.supervisor.journal = o, &r.journal
-	r.observer.Observer, r.observer.supervisor = t.Observer, &r.supervisor
+	r.observer.HitObserver, r.observer.supervisor = t.Observer, &r.supervisor
+	r.observer.rewinds.members, r.observer.rewinds.isShared = map[string]bool{}, o.Instances > 1
 	if t.IsFirst {
 		r.journal.console = &console{report: t.Report, seen: map[string]bool{}}
 	}
@@ -73,7 +76,7 @@ func New(o *Options, t appfuzz.Trial) *Run {
 }
 
 // Observer begins the run's faults.
-func (r *Run) Observer() serve.Observer { return &r.observer }
+func (r *Run) Observer() serve.HitObserver { return &r.observer }
 
 // Do runs the application until it has caught up or has failed. No process is left when it returns.
 // The caller adds the recording to the outcome, and removes its directory.
@@ -103,6 +106,9 @@ func (r *Run) Do(ctx context.Context, c *Cluster) (out appfuzz.Outcome, err erro
 		out.Exits = append(out.Exits, appfuzz.Exit{Instance: e.instance, Reason: e.details})
 	}
 	out.Records, out.Refused = len(r.ledger.inputs()), r.ledger.refused()
+	if out.Habits = r.habits; !r.options.WarningsFail {
+		out.Warnings = r.warnings.all
+	}
 	if f := r.finding; f != nil && err == nil {
 		out.Failure, out.Symptom, out.Output, out.Reporter = f.reason, f.symptom,
 			r.journal.messages(), r
@@ -117,7 +123,7 @@ func (r *Run) runAndJudge(ctx context.Context, dir string, env []string) (*findi
 	found, err := (&pacer{Run: r}).untilCaughtUp(ctx)
 	if found == nil && err == nil {
 		if err = r.settle(ctx); err == nil {
-			found = r.ledger.judge()
+			found = cmp.Or(r.ledger.judge(), r.failedWarning())
 		}
 	}
 	for _, t := range r.outputs {
@@ -131,6 +137,7 @@ func (r *Run) runAndJudge(ctx context.Context, dir string, env []string) (*findi
 		if err != nil {
 			return nil, err
 		}
+		r.trial.SetStatus(appfuzz.Status{WaitsFor: "the command of --check"})
 		return r.check(ctx, append(env, "LOCKSTEP_INPUT="+file))
 	}
 	if found != nil && (found.symptom == "lost" || found.symptom == "stuck") {
@@ -141,7 +148,10 @@ func (r *Run) runAndJudge(ctx context.Context, dir string, env []string) (*findi
 
 // hint is empty once the application has passed a run: its setup is right then.
 func (r *Run) hint() string {
-	if text := r.ledger.hint(&r.observer, r.supervisor.hasResponses.Load()); text != "" && r.trial.IsBaseline {
+	if !r.trial.IsBaseline {
+		return ""
+	}
+	if text := r.ledger.hint(&r.observer, r.supervisor.hasResponses.Load()); text != "" {
 		return " (" + text + ")"
 	}
 	return ""
@@ -149,7 +159,7 @@ func (r *Run) hint() string {
 
 // view is the state of the faults at one moment.
 type view struct {
-	begun       int
+	appfuzz.Faults
 	isDisturbed bool // a fault is active that will end
 	lanes       []string
 }
@@ -166,7 +176,10 @@ func (r *Run) look() (v view, err error) {
 	err = r.server.Do(func(l *simrun.Live) error {
 		now := l.Cluster().World.Now()
 		r.journal.setClock(now)
-		r.began, v.begun = now.Add(-l.Now()), r.trial.Begun()
+		r.began, v.Faults = now.Add(-l.Now()), r.trial.Faults()
+		if r.warnings.point = v.Point; v.Begun == 0 {
+			r.observer.rewinds.floors = r.ledger.groups.floors(r.inputs)
+		}
 		v.isDisturbed = r.supervisor.record(l) || v.isDisturbed
 		for _, t := range slices.Concat(r.inputs, r.outputs) {
 			t.read(l.Cluster())
@@ -240,12 +253,14 @@ func (r *Run) settle(ctx context.Context) error {
 	if _, err := r.server.Heal(""); err != nil {
 		return err
 	}
+	r.trial.SetStatus(appfuzz.Status{WaitsFor: "the instances to stop", IsIdle: true})
 	r.supervisor.each(r.supervisor.retire)
 	for len(r.supervisor.processes()) > 0 {
 		if err := cmp.Or(sleep(ctx, tick), r.supervisor.tend()); err != nil {
 			return err
 		}
 	}
+	r.trial.SetStatus(appfuzz.Status{WaitsFor: "the cluster to recover", IsIdle: true})
 	if err := r.server.Wait(ctx, serve.Condition{For: "well"}); err != nil {
 		return fmt.Errorf("the cluster does not recover: %w", cmp.Or(ctx.Err(), err))
 	}
@@ -259,9 +274,11 @@ func (r *Run) settle(ctx context.Context) error {
 		}
 		return nil
 	})
-	if err == nil {
-		_, err = r.look()
+	if err != nil {
+		return err
 	}
+	v, err := r.look()
+	r.noteWarnings(v.Faults, false)
 	return err
 }
 

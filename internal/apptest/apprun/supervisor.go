@@ -29,6 +29,7 @@ type supervisor struct {
 	instances []*instance // by number, from 1
 	exits     []exit      // that no signal caused
 	faults    int         // so far
+	hangs     int         // processes that needed SIGKILL after SIGTERM
 	missed    int         // faults whose signal would not have reached the sender
 	// ended are the ends of faults that the recording does not have yet.
 	ended []schedule.Input
@@ -48,7 +49,10 @@ type instance struct {
 	downFor     time.Duration   // after its process has ended
 	backoff     time.Duration   // after its last exit
 
-	startedAt                           time.Time
+	// starvedAtStop is how long the process had waited for a CPU when it got SIGTERM.
+	starvedAtStop time.Duration
+
+	startedAt, stoppedAt                time.Time
 	startAt, resumeAt, killAt, retireAt time.Time // zero: not planned
 }
 
@@ -107,10 +111,7 @@ func (s *supervisor) tend() error {
 			s.retire(in)
 		}
 		if isDue(in.killAt) {
-			in.killAt = time.Time{}
-			in.process.kill()
-			s.journal.event(in.name(), "gets SIGKILL: it still runs "+stopTimeout.String()+
-				" after SIGTERM", true)
+			s.killHanging(in, now)
 		}
 		if in.process == nil && !in.isRetired && !now.Before(in.startAt) {
 			if err := s.start(in); err != nil {
@@ -119,6 +120,20 @@ func (s *supervisor) tend() error {
 		}
 	}
 	return nil
+}
+
+// killHanging first adds the time for which the process has waited for a CPU.
+func (s *supervisor) killHanging(in *instance, now time.Time) {
+	const longest = time.Duration(float64(stopTimeout) / leastShare)
+	starved := in.process.WaitedForCPU() - in.starvedAtStop
+	if in.killAt = in.stoppedAt.Add(min(stopTimeout+starved, longest)); in.killAt.After(now) {
+		return
+	}
+	in.killAt = time.Time{}
+	in.process.kill()
+	s.hangs++
+	s.journal.event(in.name(), "gets SIGKILL: it still runs "+stopTimeout.String()+" after SIGTERM",
+		true)
 }
 
 func (s *supervisor) start(in *instance) (err error) {
@@ -202,7 +217,8 @@ func (s *supervisor) stop(in *instance, downFor time.Duration) {
 		return
 	}
 	s.resume(in)
-	in.isSignalled, in.downFor, in.killAt = true, downFor, time.Now().Add(stopTimeout)
+	in.stoppedAt, in.starvedAtStop = time.Now(), in.process.WaitedForCPU()
+	in.isSignalled, in.downFor, in.killAt = true, downFor, in.stoppedAt.Add(stopTimeout)
 	s.enter(in, "stopping", "gets SIGTERM", false)
 	in.process.isStopping.Store(true)
 	in.process.Terminate()
@@ -237,6 +253,18 @@ func (s *supervisor) exitsSoFar() []exit {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.Clip(s.exits)
+}
+
+// starts counts those of all instances.
+func (s *supervisor) starts() (n int) {
+	s.each(func(in *instance) { n += in.starts })
+	return n
+}
+
+func (s *supervisor) hangsSoFar() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.hangs
 }
 
 func (s *supervisor) missedSoFar() int {

@@ -6,15 +6,65 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	simrun "github.com/lockstep/lockstep/sim/run"
 )
 
-// judgeWait decides whether to wait on. No fault is active.
+// judgeCalm decides whether the run goes on. No fault is active.
+func (p *pacer) judgeCalm(isFeederIdle bool) (isOver bool, _ *finding, _ error) {
+	isOver, found, err := p.judgeWait(isFeederIdle)
+	if !isOver || found != nil || err != nil || len(p.ledger.filter(p.ledger.isMissing)) > 0 {
+		return isOver, found, err
+	}
+	if p.awaitsHeartbeat() {
+		return false, nil, nil
+	}
+	if isOver, found = p.awaitCommits(); !isOver || found != nil {
+		return isOver, found, nil
+	}
+	p.endEpisode()
+	if found = cmp.Or(p.ledger.reordered(), p.failedWarning()); found != nil {
+		return true, found, nil
+	}
+	hasNext, err := p.nextPoint()
+	return !hasNext, nil, err
+}
+
+// awaitsHeartbeat probes once more if the heartbeats have ended, after the member's session has.
+func (p *pacer) awaitsHeartbeat() bool {
+	if !p.AwaitsHeartbeat || p.lastHeartbeat == p.Changes {
+		return false
+	}
+	if p.waitFor("the next heartbeat", p.quiet, p.patience()); p.quiet >= p.patience() {
+		p.lastHeartbeat = p.Changes
+		p.resetCalm()
+	}
+	return true
+}
+
+func (p *pacer) nextPoint() (hasNext bool, err error) {
+	err = p.server.Do(func(*simrun.Live) error {
+		hasNext = p.trial.NextPoint()
+		p.observer.rewinds.floors = p.ledger.groups.floors(p.inputs)
+		p.warnings.point = p.trial.Faults().Point
+		return nil
+	})
+	if hasNext {
+		p.journal.event("lockstep", "tries the point "+p.warnings.point, true)
+		p.beginEpisode()
+		p.resetCalm()
+		p.armedFor = 0
+	}
+	return hasNext, err
+}
+
+// judgeWait decides whether to wait for the output.
 func (p *pacer) judgeWait(isFeederIdle bool) (isOver bool, _ *finding, _ error) {
 	alive, _ := p.aliveLanes()
 	silent := slices.DeleteFunc(slices.Clone(p.lanes), func(lane string) bool {
 		return !p.probed[lane] || alive[lane]
 	})
-	waited, patience := p.quiet.counted, p.patience()
+	waited, patience := p.quiet, p.patience()
 	missing := p.ledger.filter(p.ledger.isMissing)
 	isKnown := func(lane string) bool { return slices.Contains(p.knownLanes, lane) }
 	switch {
@@ -26,7 +76,7 @@ func (p *pacer) judgeWait(isFeederIdle bool) (isOver bool, _ *finding, _ error) 
 		found, err := p.stuck(silent[max(slices.IndexFunc(silent, isKnown), 0)], patience)
 		return true, found, err
 	case len(silent) > 0:
-		p.reportWait("the application to handle the records of "+silent[0], patience)
+		p.waitFor("the application to handle the records of "+silent[0]+p.hint(), waited, patience)
 		return false, nil, nil
 	case len(p.probed) == 0 || !isFeederIdle && waited < patience:
 		return false, nil, nil
@@ -38,9 +88,12 @@ func (p *pacer) judgeWait(isFeederIdle bool) (isOver bool, _ *finding, _ error) 
 	case !slices.ContainsFunc(missing, func(it *item) bool { return it.consumedAt == 0 }):
 		patience = min(p.patienceForOutput(), patience)
 	}
-	p.reportWait(fmt.Sprintf("the application to handle %s of %s", missing[0].id, missing[0].lane),
-		patience)
+	p.waitFor(handling(missing[0])+p.hint(), waited, patience)
 	return waited >= patience, nil, nil
+}
+
+func handling(it *item) string {
+	return fmt.Sprintf("the application to handle %s of %s", it.id, it.lane)
 }
 
 // patienceForOutput is how long the output may follow the commit or the acknowledgement. An outbox
@@ -53,24 +106,11 @@ func (p *pacer) patienceForOutput() time.Duration {
 	return basePatience
 }
 
-// reportWait tells the user what the run waits for: soon in the first run, and rarely in others.
-func (p *pacer) reportWait(what string, patience time.Duration) {
-	every, waited := time.Minute, p.quiet.counted
-	if p.trial.IsFirst {
-		every = shortPatience
-	}
-	if p.reported = min(p.reported, waited); waited >= 2*p.reported+every && !p.trial.IsRepeat {
-		p.reported = waited
-		p.trial.Report(fmt.Sprintf("seed %d has waited %s of %s for %s%s", p.trial.Seed,
-			waited.Truncate(time.Second), patience, what, p.hint()))
-	}
-}
-
 // patience is how long a correct application may show no progress after a fault.
 func (p *pacer) patience() time.Duration {
 	announced := time.Duration(p.observer.longestTimeout.Load()) * time.Millisecond
-	if p.begun == 0 {
-		announced = 0 // no member has died, and no response was lost
+	if p.Begun == 0 || !p.mayWaitForTimeout() {
+		announced = 0
 	}
 	return cmp.Or(p.options.StuckAfter, min(basePatience+announced, maxPatience))
 }

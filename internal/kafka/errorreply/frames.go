@@ -1,6 +1,7 @@
 package errorreply
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"strconv"
@@ -51,6 +52,24 @@ func ReadRequest(frame []byte) kmsg.Request {
 		return nil
 	}
 	return req
+}
+
+// HasResponse reports whether a broker responds to a request.
+func HasResponse(req kmsg.Request) bool {
+	produce, ok := req.(*kmsg.ProduceRequest)
+	return !ok || produce.Acks != 0
+}
+
+// HasThrottle reports whether a request gets a response with a field for a throttle time.
+func HasThrottle(req kmsg.Request) bool {
+	resp := req.ResponseKind()
+	throttled, ok := resp.(kmsg.SetThrottleResponse)
+	if !ok || !HasResponse(req) {
+		return false
+	}
+	plain := resp.AppendTo(nil)
+	throttled.SetThrottle(1)
+	return !bytes.Equal(plain, resp.AppendTo(nil))
 }
 
 // IsAnsweredBy reports whether a response has the request's correlation id.

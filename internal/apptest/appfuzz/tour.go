@@ -1,0 +1,129 @@
+package appfuzz
+
+import (
+	"slices"
+
+	"github.com/lockstep/lockstep/serve"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// tour is the points of one run of a sweep. The run of an application visits many, one after the
+// other. The run of a test visits one. A tour belongs to the simulation's loop.
+type tour struct {
+	queue    *pointQueue
+	injector *injector
+	mayTake  func() bool // the run is young enough for another point
+
+	current *point   // nil after the last
+	from    int      // the index of its first step in the injector's plan
+	passed  []*point // whose faults have hit, and after which the application has recovered
+}
+
+// visit arms the steps of a point.
+func (t *tour) visit(p *point) {
+	in, steps := t.injector, slices.Clone(p.steps)
+	if first := &steps[0]; len(in.plan) > 0 {
+		first.Number = in.activity.counts[first.Source] + 1
+		if first.API == kmsg.Produce || first.API == kmsg.Fetch {
+			first.Number += 2 // the input flows again by then
+		}
+	}
+	t.current, t.from = p, len(in.plan)
+	in.arm(steps)
+}
+
+// hit returns the current point's steps whose faults have hit.
+func (t *tour) hit() []Step {
+	n := 0
+	for n < len(t.current.steps) && t.injector.hasHit(t.from+n) {
+		n++
+	}
+	return t.current.steps[:n]
+}
+
+// leave tells the queue that the application has passed the current point.
+func (t *tour) leave() {
+	if p := t.current; p != nil {
+		hit := t.hit()
+		if len(hit) > 0 {
+			t.passed = append(t.passed, p)
+		}
+		t.queue.finish(p, len(hit) == len(p.steps), t.injector.reaction)
+		t.current, t.injector.pending = nil, nil
+	}
+}
+
+// next leaves the current point, and reports whether another one follows.
+func (t *tour) next() bool {
+	if t.leave(); t.mayTake() {
+		if p := t.queue.takeInRun(); p != nil {
+			t.visit(p)
+		}
+	}
+	return t.current != nil
+}
+
+// blame makes a failed run that of its latest point whose fault has hit.
+func (t *tour) blame(r *run) {
+	r.injected, r.earlier = nil, t.passed
+	if p := t.current; p != nil {
+		hit := t.hit()
+		t.queue.finish(p, len(hit) == len(p.steps), nil)
+		if t.current = nil; len(hit) > 0 {
+			r.point, r.injected = p, hit
+		}
+	}
+	if n := len(t.passed); r.point == nil && n > 0 {
+		r.point, r.injected, r.earlier = t.passed[n-1], t.passed[n-1].steps, t.passed[:n-1]
+	}
+}
+
+// Faults is the state of a run's faults.
+type Faults struct {
+	Begun int
+	// Changes grows when a fault begins or hits, and when the next heartbeat follows a fault of one.
+	Changes int
+	// IsArmed: a fault of a point or a regression file waits for its request.
+	IsArmed bool
+	// AwaitsHeartbeat: such a fault has hit a heartbeat, and its client has sent no other. A member
+	// without heartbeats works until its session expires.
+	AwaitsHeartbeat bool
+	// IsPrompt: no fault so far has left a client without a response, or a broker without its peers.
+	IsPrompt bool
+	// IsSingle: the current point or the file has one fault, of one request, after the start.
+	IsSingle bool
+	Point    string // the current one; may be empty
+}
+
+// Faults must be called on the simulation's loop.
+func (t Trial) Faults() Faults {
+	in := t.injector
+	f := Faults{
+		Begun: len(in.injected), Changes: in.changes, IsArmed: in.isAwaited && in.isArmed(),
+		AwaitsHeartbeat: in.isAwaited && in.heartbeatOf != nil,
+		IsPrompt:        !slices.ContainsFunc(in.injected, Step.isSilent),
+	}
+	steps := in.plan
+	if t.tour != nil && t.tour.current != nil {
+		steps, f.Point = t.tour.current.steps, t.tour.current.String()
+	}
+	f.IsSingle = len(steps) == 1 && steps[0].isOfRequests() && steps[0].Aimed.Count == 0 &&
+		slices.Contains(workAPIs, steps[0].API)
+	return f
+}
+
+// IsSweep reports whether the run visits points until NextPoint reports false.
+func (t Trial) IsSweep() bool { return t.tour != nil }
+
+// NextPoint says that the application has recovered from the current point, and arms another one.
+// It must be called on the simulation's loop.
+func (t Trial) NextPoint() bool { return t.tour != nil && t.tour.next() }
+
+// isSilent reports whether a client may have to wait for a timeout because of the fault.
+func (s Step) isSilent() bool {
+	if s.kind() == serve.DelayRequest {
+		return s.aimAt(sender).Delay > serve.Duration(delayedBy)
+	}
+	return !s.isOfRequests() && s.kind() != serve.CutClient && s.Own != MoveLeaders &&
+		s.Own != RestartInstance
+}

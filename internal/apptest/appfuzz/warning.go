@@ -1,0 +1,86 @@
+package appfuzz
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Warning is something that breaks no guarantee, or that a correct application may do on purpose.
+type Warning struct {
+	Kind string `json:"kind"`
+	Text string `json:"text"` // of its first occurrence
+	// Where names the points, seeds and files in whose runs it has occurred.
+	Where []string `json:"where"`
+
+	// Symptom tells warnings of one kind apart. It may be empty.
+	Symptom string `json:"-"`
+}
+
+// placeWarnings names a run as the place of the warnings that have none. Those of a sweep's run are
+// about its end, after all of its points.
+func (r *run) placeWarnings(points []*point) {
+	where := r.name()
+	if n := len(points); n > 0 {
+		if where = "point " + points[n-1].String(); n > 1 {
+			where += fmt.Sprintf(" or one of the %d before it", n-1)
+		}
+	}
+	for i := range r.Warnings {
+		if w := &r.Warnings[i]; w.Where == nil {
+			w.Where = []string{where}
+		}
+	}
+}
+
+// addWarnings merges a run's warnings with those that are alike.
+func (r *Result) addWarnings(run *run) {
+	run.placeWarnings(nil)
+	for _, w := range run.Warnings {
+		w.Symptom = symptomOf(w.Symptom)
+		i := slices.IndexFunc(r.Warnings, func(known Warning) bool {
+			return known.Kind == w.Kind && known.Symptom == w.Symptom
+		})
+		if i < 0 {
+			r.Warnings = append(r.Warnings, w)
+		} else if known := &r.Warnings[i]; !slices.Contains(known.Where, w.Where[0]) {
+			known.Where = append(known.Where, w.Where[0])
+		}
+	}
+}
+
+// acceptWarnings moves the warnings with a known text to the known failures.
+func (s *search) acceptWarnings() {
+	s.result.Warnings = slices.DeleteFunc(s.result.Warnings, func(w Warning) bool {
+		i := slices.IndexFunc(s.known, func(k knownCause) bool {
+			return k.text != "" && w.Where != nil && strings.Contains(w.Text, k.text)
+		})
+		if i >= 0 {
+			s.result.Known[s.known[i].file] += len(w.Where)
+		}
+		return i >= 0
+	})
+}
+
+// warn adds a warning about the search itself.
+func (r *Result) warn(kind, format string, args ...any) {
+	r.Warnings = append(r.Warnings, Warning{Kind: kind, Text: fmt.Sprintf(format, args...)})
+}
+
+func (w Warning) String() string {
+	text := "warning: " + w.Text + "\n"
+	if w.Where != nil {
+		text += "    in " + some(w.Where) + "\n"
+	}
+	return text
+}
+
+// some joins the first names.
+func some(names []string) string {
+	const most = 3
+	text := strings.Join(names[:min(len(names), most)], "; ")
+	if len(names) > most {
+		text += fmt.Sprintf("; and %d more", len(names)-most)
+	}
+	return text
+}

@@ -1,0 +1,62 @@
+package apprun
+
+import (
+	"slices"
+
+	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
+)
+
+// warnings are the findings of a run that fail it only with Options.WarningsFail.
+type warnings struct {
+	all   []appfuzz.Warning
+	first *finding
+	point string // of the sweep, while one is under way
+
+	exits, hangs int // of the supervisor, that the run has seen
+}
+
+// warn takes a finding whose symptom is its kind. detail tells findings of one kind apart.
+func (r *Run) warn(f finding, detail string) {
+	w := appfuzz.Warning{Kind: f.symptom, Text: f.reason, Symptom: detail}
+	if r.warnings.point != "" {
+		w.Where = []string{"point " + r.warnings.point}
+	}
+	if !slices.ContainsFunc(r.warnings.all, func(old appfuzz.Warning) bool {
+		return old.Kind == w.Kind && old.Symptom == w.Symptom && slices.Equal(old.Where, w.Where)
+	}) {
+		r.warnings.all = append(r.warnings.all, w)
+		r.journal.event("lockstep", "warns: "+f.reason, true)
+	}
+	if r.warnings.first == nil {
+		r.warnings.first = &f
+	}
+}
+
+// failedWarning returns nil unless a warning fails the run.
+func (r *Run) failedWarning() *finding {
+	if !r.options.WarningsFail {
+		return nil
+	}
+	return r.warnings.first
+}
+
+// noteWarnings takes what the supervisor and the observer have seen. A shutdown may take long while a
+// broker does not respond.
+func (r *Run) noteWarnings(faults appfuzz.Faults, mayHang bool) {
+	w, exits, hangs := &r.warnings, r.supervisor.exitsSoFar(), r.supervisor.hangsSoFar()
+	for _, e := range exits[w.exits:] {
+		r.warn(finding{"exit", "an instance exits by itself with " + e.details, nil}, e.details)
+	}
+	if hangs > w.hangs && !mayHang {
+		r.warn(finding{"needs-sigkill", "an instance needs SIGKILL: it still runs " +
+			stopTimeout.String() + " after SIGTERM, although all brokers respond", nil}, "")
+	}
+	w.exits, w.hangs = len(exits), hangs
+	switch text := r.observer.rewinds.found.Swap(nil); {
+	case text == nil || r.trial.ReadsFromPast:
+	case faults.Begun == 0:
+		r.habits.ReadsFromPast = true
+	default:
+		r.warn(finding{"rewind", *text, nil}, "")
+	}
+}
