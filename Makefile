@@ -208,6 +208,10 @@ scoreboard: ## run client libraries through the same OUTAGES=20 and write docs/c
 	cd interop && $(GO) run . --scoreboard --outages $(OUTAGES) --doc ../docs/clients.md \
 		--record ../docs/records/clients.json
 
+.PHONY: client-sweep
+client-sweep: ## sweep a program of each client library and write docs/clients.md; resumes after an interruption
+	cd interop && $(GO) run . --sweep && $(GO) test -count=1 ./scoreboard -run PageMatchesItsRecord -update
+
 .PHONY: compatibility
 compatibility: ## run interop and differential and write docs/COMPATIBILITY.md
 	cd interop && $(GO) run . --doc ../docs/COMPATIBILITY.md --record ../docs/records/compatibility.json

@@ -6,6 +6,7 @@
 //	go run . --bootstrap 127.0.0.1:9092               the same against any other cluster, for instance Apache Kafka
 //	go run . --served                                 clients on lockstep serve, whose leader dies
 //	go run . --scoreboard --outages 5                 clients face the same outages, and what became of their records
+//	go run . --sweep --clients sarama                 the sweep of lockstep test --app on a client
 //	go run . --differential new                       the differential test, against an Apache Kafka that it fetches and starts
 //	go run . --doc ../docs/COMPATIBILITY.md           all, and write down what came of it
 //
@@ -37,6 +38,7 @@ func main() {
 	pflag.IntVar(&o.bootstrapNodes, "nodes", 0, "nodes of the cluster at --bootstrap; else run only this many nodes of lockstepd")
 	pflag.BoolVar(&o.served, "served", false, "only lockstep serve, a simulated cluster whose leader dies")
 	pflag.BoolVar(&o.scoreboard, "scoreboard", false, "only have clients face the same outages on lockstep serve; --doc is a file for docs/clients.md then")
+	pflag.BoolVar(&o.sweep, "sweep", false, "only sweep a program of each client, and update the record")
 	pflag.IntVar(&o.outages, "outages", 20, "how many outages --scoreboard has")
 	pflag.BoolVar(&o.onKafka, "on-kafka", false, "have --scoreboard on Apache Kafka, with the outages that only kill, freeze or restart brokers")
 	pflag.IntVar(&o.together, "together", 8, "how many runs --scoreboard has at a time")
@@ -74,6 +76,7 @@ type options struct {
 	bootstrapNodes  int
 	served          bool
 	scoreboard      bool
+	sweep           bool
 	outages         int
 	together        int
 	onKafka         bool
@@ -104,6 +107,9 @@ func (o *options) run(ctx context.Context) (failed int, err error) {
 	}
 	if o.scoreboard {
 		return o.runScoreboard(ctx, work)
+	}
+	if o.sweep {
+		return 0, o.runSweeps(ctx, work)
 	}
 	if o.kafka != "" && o.doc == "" {
 		unexplained, found, err := o.compare(ctx, work)

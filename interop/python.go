@@ -33,14 +33,19 @@ func pythonSuite(client, pkg, file string, features ...string) *suite {
 func python(e *env) string { return filepath.Join(e.cache, "python", "bin", "python") }
 
 func needPython(ctx context.Context, e *env) error {
+	return needPackages(ctx, e, "python", pythonPackages)
+}
+
+// needPackages makes a virtual environment with the packages of a requirements file.
+func needPackages(ctx context.Context, e *env, name, requirements string) error {
 	if err := have("python3"); err != nil {
 		return err
 	}
-	_, err := once(e, "python", pythonPackages, func(dir string) error {
+	_, err := once(e, name, requirements, func(dir string) error {
 		if err := quiet(ctx, "", "python3", "-m", "venv", dir); err != nil {
 			return err
 		}
-		return quiet(ctx, "", filepath.Join(dir, "bin", "pip"), "install", "-q", "-r", pythonPackages)
+		return quiet(ctx, "", filepath.Join(dir, "bin", "pip"), "install", "-q", "-r", requirements)
 	})
 	return err
 }

@@ -81,6 +81,9 @@ func (o *options) runScoreboard(ctx context.Context, work string) (failed int, e
 	}
 	record := scoreboard.Summarize(names, results)
 	record.Origin = o.origin
+	if record.Sweeps, err = readSweeps(); err != nil {
+		return failed, err
+	}
 	fmt.Printf("scoreboard: %d clients and settings in %d outages, %d runs without a result\n",
 		len(record.Scores), record.Outages, failed)
 	return failed, o.publish(record)
@@ -129,17 +132,25 @@ func installPython(ctx context.Context, e *env) (*exec.Cmd, error) {
 }
 
 func installJava(ctx context.Context, e *env) (*exec.Cmd, error) {
+	return compileJava(ctx, e, programs, "Contestant")
+}
+
+func compileJava(ctx context.Context, e *env, dir, class string) (*exec.Cmd, error) {
 	if err := needJava(ctx, e); err != nil {
 		return nil, err
 	}
 	jars, classes := filepath.Join(e.cache, e.jars(), "lib", "*"), filepath.Join(e.dir, "classes")
-	err := quiet(ctx, "", "javac", "-d", classes, "-cp", jars, programs+"/Contestant.java")
+	err := quiet(ctx, "", "javac", "-d", classes, "-cp", jars, dir+"/"+class+".java")
 	return exec.Command("java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
-		"-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", classes+string(os.PathListSeparator)+jars, "Contestant"), err
+		"-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", classes+string(os.PathListSeparator)+jars, class), err
 }
 
-// installKafkajs compiles the program beside its packages.
 func installKafkajs(ctx context.Context, e *env) (*exec.Cmd, error) {
+	return compileKafkajs(ctx, e, "contestant.js")
+}
+
+// compileKafkajs compiles the programs next to their packages, and returns one of them.
+func compileKafkajs(ctx context.Context, e *env, program string) (*exec.Cmd, error) {
 	if err := have("node", "npm"); err != nil {
 		return nil, err
 	}
@@ -163,5 +174,5 @@ func installKafkajs(ctx context.Context, e *env) (*exec.Cmd, error) {
 	if err == nil {
 		err = quiet(ctx, dir, "npm", "run", "--silent", "build")
 	}
-	return exec.Command("node", filepath.Join(dir, "dist", "contestant.js")), err
+	return exec.Command("node", filepath.Join(dir, "dist", program)), err
 }

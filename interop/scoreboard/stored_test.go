@@ -14,6 +14,9 @@ func TestPageMatchesItsRecord(t *testing.T) {
 	if err := recorded.Read("../../docs/records/clients.json", &r); err != nil {
 		t.Fatal(err)
 	}
+	if err := recorded.Read("../../docs/records/client-sweep.json", &r.Sweeps); err != nil {
+		t.Fatal(err)
+	}
 	if err := recorded.CheckPage("../../docs/clients.md", r.Page(), *update); err != nil {
 		t.Error(err)
 	}

@@ -11,6 +11,7 @@ type Summary struct {
 	recorded.Origin
 	Outages int
 	Scores  []Score
+	Sweeps  []Sweep `json:"-"` // have a record of their own
 }
 
 // Score sums up the results of a client with some settings. Its texts are the page's cells.
