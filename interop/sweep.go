@@ -120,7 +120,7 @@ func (o *options) runSweep(ctx context.Context, bin string, app *exec.Cmd, s sco
 	fmt.Printf("sweeping the %s of %s %s; its files are in %s\n", s.Role, s.Client, s.Version, dir)
 	flags := roleFlags[s.Role] + " --seeds 0 --sweep-for 5m --keep-going --shrink-for 0 --json"
 	if s.Client == "kafka-go" { // it has no idempotent producer
-		flags += " --expect at-least-once"
+		flags = strings.Replace(flags, "exactly-once", "at-least-once", 1)
 	}
 	line := "exec '" + strings.Join(append(app.Args, s.Client, s.Role), "' '") + "'"
 	args := append([]string{"test", "--app", line, "--dir", dir}, strings.Fields(flags)...)
