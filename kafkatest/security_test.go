@@ -7,6 +7,7 @@ import (
 	"os"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/lockstep/lockstep/kafkatest"
 	"github.com/lockstep/lockstep/sim"
@@ -81,8 +82,12 @@ func TestFuzzInjectsFaultsIntoASecuredCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer client.Close()
+		produce := func() error { return client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr() }
 		for range 5 {
-			if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
+			if produce() == nil { // franz-go does not retry if a connection closes during ApiVersions
+				continue
+			}
+			if err := produce(); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -90,6 +95,7 @@ func TestFuzzInjectsFaultsIntoASecuredCluster(t *testing.T) {
 			faults.Add(int64(len(s.Faults)))
 		}
 	}, kafkatest.InMemory(), kafkatest.Seeds(5), kafkatest.RegressionDir(t.TempDir()),
+		kafkatest.SweepFor(time.Second),
 		kafkatest.Topic("orders", 1), kafkatest.TLS(), kafkatest.SASL("SCRAM-SHA-256"),
 		kafkatest.User("billing", ""), kafkatest.ACL("allow billing write topic:orders"))
 	if faults.Load() == 0 {

@@ -39,6 +39,9 @@ func TestApplicationInstance(t *testing.T) {
 		options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		produceLines(ctx, must(kgo.NewClient(options...)), kind)
 		return
+	case kind == "sleeper":
+		produceAndSleep(ctx, must(kgo.NewClient(options...)))
+		return
 	case strings.HasSuffix(kind, "gateway"):
 		serveOrders(ctx, must(kgo.NewClient(options...)), kind == "careless-gateway")
 		return
@@ -50,6 +53,10 @@ func TestApplicationInstance(t *testing.T) {
 		kgo.DisableAutoCommit(), kgo.SessionTimeout(time.Second), kgo.RebalanceTimeout(2*time.Second),
 		kgo.HeartbeatInterval(100*time.Millisecond), kgo.FetchMaxWait(100*time.Millisecond))...))
 	defer client.Close()
+	if strings.HasPrefix(kind, "after-error-") {
+		consumeUntilError(ctx, client, strings.TrimPrefix(kind, "after-error-"))
+		return
+	}
 	for ctx.Err() == nil {
 		for _, r := range client.PollRecords(ctx, 1).Records() {
 			if kind == "commit-first" {

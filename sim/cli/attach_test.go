@@ -22,7 +22,7 @@ func (c *requestCounter) OnRequest(*simrun.Live, int32, []byte) []serve.Fault {
 	return nil
 }
 
-func (c *requestCounter) OnHealAll() {}
+func (c *requestCounter) OnHealAll()   {}
 func (c *requestCounter) OnHit(string) {}
 
 func startTestRun(t *testing.T) (*testRun, *requestCounter) {

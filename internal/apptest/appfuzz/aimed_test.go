@@ -1,25 +1,36 @@
 package appfuzz
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/kafka/transient"
 	"github.com/lockstep/lockstep/serve"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func TestEveryDrawnStepIsValidAndSurvivesItsFile(t *testing.T) {
 	var p profile
 	for api := range weights { // order: the test holds for any
-		p = append(p, apiUse{weight: 1, sources: []sourceUse{{Source{api, "my app"}, 5}}})
+		sources := []sourceUse{{Source{api, "my app"}, 5}}
+		p = append(p, apiUse{weight: 1, sources: sources, errors: transient.Of(api)})
 	}
 	drawn := map[string]bool{}
-	for seed := range uint64(500) {
+	for seed := range uint64(2000) {
 		for _, step := range p.draw(seed, &Options{LongestFault: time.Minute, RunsApplication: true}).Steps {
-			drawn[step.kind()] = true
+			drawn[step.kind()], drawn[step.API.Name()+step.Aimed.Error] = true, true
 			read, err := readBack(step)
 			if err != nil || read != step {
 				t.Fatalf("%s is read as %s, error %v", step, read, err)
+			}
+		}
+	}
+	for _, api := range []kmsg.Key{kmsg.Fetch, kmsg.OffsetFetch, kmsg.OffsetForLeaderEpoch} {
+		for _, e := range transient.Of(api) {
+			if !drawn[api.Name()+e.Name] {
+				t.Errorf("%s is not drawn for %s", e.Name, api.Name())
 			}
 		}
 	}
@@ -29,7 +40,7 @@ func TestEveryDrawnStepIsValidAndSurvivesItsFile(t *testing.T) {
 		}
 	}
 	for _, kind := range serve.ClientKinds {
-		if drawn[kind[0]] == (kind[0] == serve.CountRequests) {
+		if drawn[kind[0]] == (kind[0] == serve.CountRequests || slices.Contains(sweptKinds, kind[0])) {
 			t.Errorf("%s is drawn: %v", kind[0], drawn[kind[0]])
 		}
 	}

@@ -94,7 +94,7 @@ func TestKnownCauseHidesNoOtherOne(t *testing.T) {
 	if r := mustSearch(t, lossy, o, Failed); r.Known[first.File] != 0 {
 		t.Errorf("%s", r)
 	}
-	o.Seeds, o.Files = 30, []File{{Name: "a.faults", IsKnown: true, knownText: "stuck"}}
+	o.Seeds, o.Files = 30, []File{{Name: "a.faults", IsKnown: true, knownTexts: []string{"stuck"}}}
 	if r := mustSearch(t, twoBugs, o, Passed); r.Known["a.faults"]+r.Seeds != 30 || r.Seeds == 30 {
 		t.Errorf("%s", r)
 	}

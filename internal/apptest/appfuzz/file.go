@@ -22,8 +22,8 @@ type File struct {
 	// IsKnown: the file is not replayed, and a failure with its cause does not fail the search.
 	IsKnown bool
 
-	symptom   string // of its failure; may be empty
-	knownText string // see cause.text
+	symptom    string   // of its failure; may be empty
+	knownTexts []string // see cause.text
 }
 
 const (
@@ -51,7 +51,21 @@ func ReadDir(dir string) (files []File, err error) {
 }
 
 // Known returns the equivalent of a file with the line "known TEXT".
-func Known(text string) File { return File{Name: text, IsKnown: true, knownText: text} }
+func Known(text string) File { return File{Name: text, IsKnown: true, knownTexts: []string{text}} }
+
+// knownCauses returns none unless the file IsKnown.
+func (f *File) knownCauses() (all []knownCause) {
+	if !f.IsKnown {
+		return nil
+	}
+	for _, text := range f.knownTexts {
+		all = append(all, knownCause{cause{text: text}, f.Name})
+	}
+	if all == nil {
+		return []knownCause{{cause{symptom: f.symptom, steps: f.Steps}, f.Name}}
+	}
+	return all
+}
 
 // ReadFile reads a regression file.
 func ReadFile(name string) (File, error) {
@@ -69,7 +83,7 @@ func ReadFile(name string) (File, error) {
 			return f, fmt.Errorf("%s:%d: %w", name, i+1, err)
 		}
 	}
-	if len(f.Steps) == 0 && f.knownText == "" {
+	if len(f.Steps) == 0 && f.knownTexts == nil {
 		return f, fmt.Errorf("%s has no fault", name)
 	}
 	return f, nil
@@ -87,7 +101,9 @@ func (f *File) parseLine(verb string, words []string) (err error) {
 	case "symptom":
 		f.symptom = value
 	case "known":
-		f.IsKnown, f.knownText = true, value
+		if f.IsKnown = true; value != "" {
+			f.knownTexts = append(f.knownTexts, value)
+		}
 	case "seed":
 		if f.Seed, err = strconv.ParseUint(value, 10, 64); err != nil {
 			return fmt.Errorf("seed %q is not a number", value)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/internal/kafka/errorreply"
+	"github.com/lockstep/lockstep/internal/kafka/transient"
 	"github.com/lockstep/lockstep/serve"
 	simrun "github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
@@ -25,7 +26,7 @@ type injector struct {
 	err      error // of a step that does not fit the cluster
 
 	unhit     map[string]bool // the labels of the faults that have begun, and have hit no request yet
-	reaction  *activity       // the requests after the last fault
+	reaction  *reaction       // to the last fault
 	changes   int             // see Faults
 	isAwaited bool            // see Plan
 	// heartbeatOf is the source of a heartbeat that has had a fault, until it sends the next.
@@ -46,7 +47,7 @@ type injector struct {
 
 func newInjector(p Plan) *injector {
 	in := &injector{
-		activity: newActivity(), reaction: newActivity(), sequelStarts: map[int]int{},
+		activity: newActivity(), reaction: &reaction{activity: newActivity()}, sequelStarts: map[int]int{},
 		unhit: map[string]bool{}, receivers: map[string]int32{}, isAwaited: p.IsAwaited,
 	}
 	in.arm(p.Steps)
@@ -100,7 +101,7 @@ func (in *injector) OnHit(label string) {
 func (in *injector) onFault(label string) {
 	in.receivers[label] = in.receiver
 	in.changes++
-	in.reaction = newActivity()
+	in.reaction = &reaction{newActivity(), in.from.Client}
 	if from := in.from; slices.Contains(heartbeatAPIs, from.API) {
 		in.heartbeatOf = &from
 	}
@@ -136,7 +137,7 @@ func (in *injector) OnRequest(l *simrun.Live, broker int32, frame []byte) (begin
 	in.receiver = broker
 	in.note(l, from, frame)
 	in.pending = slices.DeleteFunc(in.pending, func(s Step) bool {
-		if !in.isDue(&s, from) || !s.isAimed() && !in.isFair(l, &s, broker) {
+		if !in.isDue(&s, from) || !s.suits(frame) || !s.isAimed() && !in.isFair(l, &s, broker) {
 			return false
 		}
 		if s.isAimed() {
@@ -168,6 +169,16 @@ func (in *injector) isDue(s *Step, from Source) bool {
 	before, hasStart := in.sequelStarts[s.index]
 	return s.API == from.API && (s.Client == "" || s.Client == from.Client) &&
 		(hasStart || !s.IsSequel) && in.activity.counts[s.Source] >= before+s.Number
+}
+
+// suits reports whether a step of all clients may aim its error at the sender of a request. Only one
+// of them may have a transactional id, for example.
+func (s *Step) suits(frame []byte) bool {
+	if s.Client != "" || s.Aimed.Error == "" || s.Aimed.API != "" {
+		return true
+	}
+	req := errorreply.ReadRequest(frame)
+	return req == nil || transient.Fits(req, s.Aimed.Error, s.Aimed.Applied)
 }
 
 // addInjected lists a step that has begun, and starts to count the requests for its sequel.

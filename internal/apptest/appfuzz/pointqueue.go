@@ -107,7 +107,7 @@ func (q *pointQueue) takeForRun(ctx context.Context) *point {
 }
 
 // finish ends a visit. reaction has the requests after the fault; it is nil if the point has failed.
-func (q *pointQueue) finish(p *point, isReached bool, reaction *activity) {
+func (q *pointQueue) finish(p *point, isReached bool, reaction *reaction) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if t := q.coverage.tallyOf(p); isReached {

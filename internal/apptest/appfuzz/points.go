@@ -75,6 +75,12 @@ var phases = []phase{
 	{"restart", dataAPIs, Step{Own: RestartInstance}, lateRank, true},
 }
 
+// reaction is the requests after a fault.
+type reaction struct {
+	*activity
+	client string // whose request has had the fault
+}
+
 // planner makes the points of an application from the requests that it sends.
 type planner struct {
 	options *Options
@@ -165,7 +171,7 @@ func (m *planner) startPoints(api kmsg.Key) (all []*point) {
 }
 
 // after returns the points or pairs that follow from the requests after a point's fault.
-func (m *planner) after(p *point, reaction *activity) (all []*point) {
+func (m *planner) after(p *point, reaction *reaction) (all []*point) {
 	if p.phase != steady {
 		return nil
 	}
@@ -177,7 +183,7 @@ func (m *planner) after(p *point, reaction *activity) (all []*point) {
 	reaction.brokers, reaction.isMember = m.usual.brokers, m.usual.isMember
 	if p.opens != nil {
 		for _, api := range caused {
-			for _, o := range m.outcomes(api, reaction) {
+			for _, o := range m.outcomes(api, reaction.activity) {
 				all = append(all, &point{
 					phase: p.opens.name, steps: then(first, api, o.Step),
 					rank: p.opens.rank + int(o.likelihood),
@@ -186,7 +192,8 @@ func (m *planner) after(p *point, reaction *activity) (all []*point) {
 		}
 		caused = nil
 	}
-	return append(all, m.pairs(p, caused, reaction)...)
+	isOfOther := func(api kmsg.Key) bool { return reaction.counts[Source{api, reaction.client}] == 0 }
+	return append(all, m.pairs(p, slices.DeleteFunc(caused, isOfOther), reaction.activity)...)
 }
 
 // pairs has one first fault stand for all of its kind with the same reaction. The retry of its
@@ -207,9 +214,10 @@ func (m *planner) pairs(p *point, caused []kmsg.Key, reaction *activity) (all []
 			isError := o.kind() == serve.FailRequest && o.Aimed.Count == 0
 			isBreak := o.kind() == serve.LoseRequest || o.Own == MoveLeaders
 			if o.likelihood == often || isBreak || isError && api == first.API {
+				steps := then(first, api, o.Step)
+				steps[1].Client = first.Client
 				all = append(all, &point{
-					steps: then(first, api, o.Step), isPair: true,
-					rank: lateRank + p.rank/2 + int(o.likelihood),
+					steps: steps, isPair: true, rank: lateRank + p.rank/2 + int(o.likelihood),
 				})
 			}
 		}
@@ -221,8 +229,6 @@ func (m *planner) pairs(p *point, caused []kmsg.Key, reaction *activity) (all []
 // step's, and the leader stays.
 func then(first *Step, api kmsg.Key, second Step) []Step {
 	second.Source, second.Number, second.IsSequel = Source{API: api}, 1, true
-	if api == first.API {
-		second.Source, second.IsRetry = first.Source, first.Own != MoveLeaders
-	}
+	second.IsRetry = api == first.API && first.Own != MoveLeaders
 	return []Step{*first, second}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -50,23 +51,20 @@ func (s *search) each(ctx context.Context, n uint64, do runner, take func(*run) 
 	var (
 		mu      sync.Mutex
 		workers sync.WaitGroup
-		next    uint64
+		next    atomic.Uint64
 		failure error
 		isTaken bool // take has seen all that it wants
 	)
 	// work does one run, and reports whether the worker goes on.
 	work := func() bool {
 		defer s.status.release()
-		mu.Lock()
-		defer mu.Unlock()
-		if next >= n || running.Err() != nil {
+		i := next.Add(1) - 1
+		if i >= n || running.Err() != nil {
 			return false
 		}
-		i := next
-		next++
-		mu.Unlock()
 		r, err := do(running, i)
 		mu.Lock()
+		defer mu.Unlock()
 		if running.Err() != nil || r == nil && err == nil { // a cancelled run proves nothing
 			return false
 		}
@@ -75,7 +73,7 @@ func (s *search) each(ctx context.Context, n uint64, do runner, take func(*run) 
 			isTaken = true
 			cancel()
 		}
-		return next < n
+		return next.Load() < n
 	}
 	for range min(uint64(max(s.Workers, s.MostWorkers)), n) {
 		workers.Go(func() {
@@ -105,6 +103,9 @@ func (s *search) runWith(ctx context.Context, title string, p Plan, t Trial) (*r
 		t.WaitTimeout += step.Fault.For
 	}
 	out, err := s.test(ctx, t)
+	if s.ended() != nil {
+		s.interruption.Do(s.reportInterruption)
+	}
 	if out.Failure == "" && out.Dir != "" {
 		_ = os.RemoveAll(out.Dir) // it is temporary
 	} else if out.Dir != "" {

@@ -88,6 +88,9 @@ type search struct {
 	result Result
 	status statusBoard
 
+	ended        func() error // is not nil after an interrupt
+	interruption sync.Once
+
 	mu         sync.Mutex // for Progress and the rest
 	dirs       []string   // of failed runs
 	reportedAt time.Time
@@ -96,7 +99,7 @@ type search struct {
 // Search runs the test without faults, then with the regression files, the sweep and the seeds, up
 // to the first failure unless KeepGoing is set. If ctx ends, it returns what is known by then.
 func Search(ctx context.Context, test Test, o Options) (*Result, error) {
-	s := &search{Options: o, test: test, status: statusBoard{workers: o.Workers}}
+	s := &search{Options: o, test: test, status: statusBoard{workers: o.Workers}, ended: ctx.Err}
 	s.result = Result{Verdict: Passed, Injected: map[string]int{}, Known: map[string]int{}}
 	s.result.Exits = map[string]int{}
 	err := o.check()
@@ -113,7 +116,7 @@ func Search(ctx context.Context, test Test, o Options) (*Result, error) {
 			_ = os.RemoveAll(dir) // it is temporary
 		}
 	}
-	if ctx.Err() != nil && (err == nil || errors.Is(err, context.Canceled)) {
+	if ctx.Err() != nil && (err == nil || errors.Is(err, ctx.Err())) {
 		if err = nil; s.result.Verdict == Passed {
 			s.result.Verdict = Interrupted
 		}
@@ -121,22 +124,14 @@ func Search(ctx context.Context, test Test, o Options) (*Result, error) {
 	return &s.result, err
 }
 
-// watched keeps the user informed during the search. The runs end only after it has noted what they
-// were waiting for.
+// watched keeps the user informed during the search.
 func (s *search) watched(ctx context.Context) error {
-	runs, end := context.WithCancel(context.WithoutCancel(ctx))
+	watching, end := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
-	watcher.Go(func() {
-		defer end()
-		if s.breakSilences(runs, ctx.Done()); ctx.Err() != nil {
-			for _, line := range s.status.describe() {
-				s.report(false, "interrupted: %s", line)
-			}
-		}
-	})
+	watcher.Go(func() { s.breakSilences(watching) })
 	defer watcher.Wait()
 	defer end()
-	return s.all(runs)
+	return s.all(ctx)
 }
 
 func (s *search) all(ctx context.Context) error {
@@ -146,7 +141,7 @@ func (s *search) all(ctx context.Context) error {
 	}
 	for _, f := range s.Files {
 		if f.IsKnown {
-			s.known = append(s.known, knownCause{cause{f.symptom, f.knownText, f.Steps}, f.Name})
+			s.known = append(s.known, f.knownCauses()...)
 			s.result.Known[f.Name] = 0
 		}
 	}

@@ -1,6 +1,7 @@
 package appfuzz
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -119,7 +120,8 @@ func (s *search) accepts(r *run) bool {
 	i := slices.IndexFunc(s.known, func(k knownCause) bool { return k.explains(r) })
 	if i >= 0 {
 		s.result.Known[s.known[i].file]++
-		s.report(false, "%s failed as known from %s: %s", r.name(), s.known[i].file, r.Failure)
+		s.report(false, "%s failed as known from %s: %s", r.name(),
+			cmp.Or(s.known[i].text, s.known[i].file), r.Failure)
 	}
 	return i >= 0
 }

@@ -140,8 +140,15 @@ func (r *runStatus) String() string {
 		r.Patience, r.WaitsFor)
 }
 
+// reportInterruption says what the runs were waiting for. The first run that ends calls it.
+func (s *search) reportInterruption() {
+	for _, line := range s.status.describe() {
+		s.report(false, "interrupted: %s", line)
+	}
+}
+
 // breakSilences reports the status whenever the search has printed nothing for a while.
-func (s *search) breakSilences(ctx context.Context, interrupted <-chan struct{}) {
+func (s *search) breakSilences(ctx context.Context) {
 	for {
 		s.mu.Lock()
 		wait := time.Until(s.reportedAt.Add(silenceLimit))
@@ -154,8 +161,6 @@ func (s *search) breakSilences(ctx context.Context, interrupted <-chan struct{})
 		}
 		select {
 		case <-ctx.Done():
-			return
-		case <-interrupted:
 			return
 		case <-time.After(wait):
 		}

@@ -30,9 +30,10 @@ type observer struct {
 	client, server net.Addr
 	clientID       string
 
-	hasRequests    atomic.Bool
-	hasFetches     atomic.Bool
-	longestTimeout atomic.Int64 // in ms, that a request has announced
+	hasRequests atomic.Bool
+	hasFetches  atomic.Bool
+	// The longest timeouts that requests have announced, in ms.
+	sessionTimeout, rebalanceTimeout atomic.Int32
 }
 
 // OnSender implements serve.SenderObserver.
@@ -47,30 +48,34 @@ func (o *observer) OnRequest(l *simrun.Live, broker int32, frame []byte) []serve
 		if h.API == kmsg.Fetch || h.API == kmsg.ShareFetch {
 			o.hasFetches.Store(true)
 		}
-		o.longestTimeout.Store(max(o.longestTimeout.Load(), int64(timeoutOf(h.API, frame))))
+		session, rebalance := timeoutsOf(h.API, frame)
+		o.sessionTimeout.Store(max(o.sessionTimeout.Load(), session))
+		o.rebalanceTimeout.Store(max(o.rebalanceTimeout.Load(), rebalance))
 	}
 	return o.HitObserver.OnRequest(l, broker, frame)
 }
 
-// timeoutOf is how many ms a group or a transaction may wait for the sender of a request.
-func timeoutOf(api kmsg.Key, frame []byte) int32 {
+// timeoutsOf returns how many ms a group or a transaction waits for the sender of a request: if it
+// is silent, and if it does not rejoin.
+func timeoutsOf(api kmsg.Key, frame []byte) (session, rebalance int32) {
 	if api != kmsg.JoinGroup && api != kmsg.ConsumerGroupHeartbeat &&
 		api != kmsg.StreamsGroupHeartbeat && api != kmsg.InitProducerID {
-		return 0
+		return 0, 0
 	}
+	const brokersSession = 45_000 // the default for the newer group protocols
 	switch r := errorreply.ReadRequest(frame).(type) {
 	case *kmsg.JoinGroupRequest:
-		return max(r.SessionTimeoutMillis, r.RebalanceTimeoutMillis)
+		return r.SessionTimeoutMillis, r.RebalanceTimeoutMillis
 	case *kmsg.ConsumerGroupHeartbeatRequest:
-		return r.RebalanceTimeoutMillis
+		return brokersSession, r.RebalanceTimeoutMillis
 	case *kmsg.StreamsGroupHeartbeatRequest:
-		return r.RebalanceTimeoutMillis
+		return brokersSession, r.RebalanceTimeoutMillis
 	case *kmsg.InitProducerIDRequest:
 		if r.TransactionalID != nil {
-			return r.TransactionTimeoutMillis
+			return r.TransactionTimeoutMillis, 0
 		}
 	}
-	return 0
+	return 0, 0
 }
 
 // Strike implements appfuzz.Application.

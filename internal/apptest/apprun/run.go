@@ -256,7 +256,8 @@ func (r *Run) settle(ctx context.Context) error {
 	r.trial.SetStatus(appfuzz.Status{WaitsFor: "the instances to stop", IsIdle: true})
 	r.supervisor.each(r.supervisor.retire)
 	for len(r.supervisor.processes()) > 0 {
-		if err := cmp.Or(sleep(ctx, tick), r.supervisor.tend()); err != nil {
+		_, err := r.look() // for the times of the journal
+		if err = cmp.Or(err, sleep(ctx, tick), r.supervisor.tend()); err != nil {
 			return err
 		}
 	}

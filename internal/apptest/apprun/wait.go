@@ -108,9 +108,15 @@ func (p *pacer) patienceForOutput() time.Duration {
 
 // patience is how long a correct application may show no progress after a fault.
 func (p *pacer) patience() time.Duration {
-	announced := time.Duration(p.observer.longestTimeout.Load()) * time.Millisecond
-	if p.Begun == 0 || !p.mayWaitForTimeout() {
-		announced = 0
+	session := time.Duration(p.observer.sessionTimeout.Load()) * time.Millisecond
+	rebalance := time.Duration(p.observer.rebalanceTimeout.Load()) * time.Millisecond
+	var announced time.Duration
+	switch {
+	case p.Begun == 0 || !p.mayWaitForTimeout():
+	case p.IsPrompt && p.episode.rebalancing < session+longRebalance: // no member is late to rejoin
+		announced = session
+	default:
+		announced = max(session, rebalance)
 	}
 	return cmp.Or(p.options.StuckAfter, min(basePatience+announced, maxPatience))
 }

@@ -1,0 +1,112 @@
+package appfuzz
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lockstep/lockstep/internal/kafka/transient"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// sending returns the activity of a client that sends the newest version of some APIs.
+func sending(apis ...kmsg.Key) *activity {
+	a := newActivity()
+	a.brokers, a.isMember = 3, true
+	for _, api := range apis {
+		req := api.Request()
+		req.SetVersion(req.MaxVersion())
+		if fetch, ok := req.(*kmsg.OffsetFetchRequest); ok {
+			fetch.Groups = []kmsg.OffsetFetchRequestGroup{{Group: "g"}}
+		}
+		a.samples[api] = []kmsg.Request{req}
+		for range 9 {
+			a.add(Source{api, "app"})
+		}
+	}
+	return a
+}
+
+func queueOf(a *activity) *pointQueue {
+	return newPointQueue(&planner{&Options{RunsApplication: true}, a, newProfile(a, a), map[string]bool{}}, time.Hour)
+}
+
+func TestEveryPointIsValidAndSurvivesItsFile(t *testing.T) {
+	all := append(transient.APIs(), anyBrokerAPIs...)
+	q, kinds, names := queueOf(sending(all...)), map[string]bool{}, map[string]bool{}
+	for p := q.takeForRun(t.Context()); p != nil; p = q.takeForRun(t.Context()) {
+		var f File
+		for _, s := range p.steps {
+			words, _ := splitLine(s.String())
+			if err := f.parseLine(words[0], words[1:]); err != nil {
+				t.Fatalf("%s: %v", p, err)
+			}
+			kinds[s.kind()] = true
+		}
+		if !slices.Equal(f.Steps, p.steps) || names[p.String()] {
+			t.Fatalf("%s is read as %v, or is there twice", p, f.Steps)
+		}
+		names[p.String()] = true
+		q.finish(p, true, &reaction{sending(kmsg.Metadata, kmsg.OffsetFetch, p.own().API), "app"})
+	}
+	for _, kind := range sweptKinds {
+		if !kinds[kind] {
+			t.Errorf("no point has %s", kind)
+		}
+	}
+	for _, name := range []string{
+		"start: OffsetFetch NOT_COORDINATOR", "rebalance: OffsetFetch NOT_COORDINATOR",
+		"moved leader: Metadata hide-leader", "restart: OffsetFetch lose-request",
+		"Heartbeat lose-response, then Heartbeat ILLEGAL_GENERATION",
+	} {
+		if !names[name] {
+			t.Errorf("there is no point %q", name)
+		}
+	}
+}
+
+func TestSweepBeginsWithThePhasesAndEndsWithThePairs(t *testing.T) {
+	q := queueOf(sending(kmsg.Heartbeat, kmsg.JoinGroup))
+	var order []string
+	for p := q.takeForRun(t.Context()); p != nil; p = q.takeForRun(t.Context()) {
+		order = append(order, p.String())
+		q.finish(p, true, &reaction{sending(kmsg.JoinGroup, p.own().API), "app"})
+	}
+	want := []string{
+		"steady: Heartbeat REBALANCE_IN_PROGRESS", "rebalance: JoinGroup NOT_COORDINATOR",
+		"start: JoinGroup NOT_COORDINATOR", "steady: Heartbeat ILLEGAL_GENERATION",
+		"Heartbeat lose-response, then JoinGroup lose-request",
+	}
+	got := slices.DeleteFunc(order, func(name string) bool { return !slices.Contains(want, name) })
+	if !slices.Equal(got, want) {
+		t.Errorf("the order is %q", got)
+	}
+}
+
+func TestListedBugsAreCompleteAndNeedTheirEvidence(t *testing.T) {
+	for _, b := range listedBugs() {
+		for _, pattern := range []string{b.Software, b.Faults, b.Failure, b.Timeline} {
+			regexp.MustCompile(pattern)
+		}
+		if slices.Contains([]string{b.Name, b.Summary, b.Link, b.Workaround, b.Faults + b.Timeline}, "") ||
+			strings.ContainsAny(b.Name, " #\"") {
+			t.Errorf("%+v is incomplete", b)
+		}
+	}
+	r := &run{Outcome: Outcome{Failure: "the application is stuck"}, activity: newActivity()}
+	if r.activity.software = []string{"librdkafka 2.16.0"}; libraryBugOf(r) != nil {
+		t.Error("a bug matches a run without faults")
+	}
+}
+
+func TestStatusNamesTheLongestWait(t *testing.T) {
+	var b statusBoard
+	b.add("seed 1")
+	b.set(b.add("seed 2"), Status{WaitsFor: "a record", Waited: 20 * time.Second, Patience: time.Minute})
+	const want = "seed 2 has waited 20s of 1m0s for a record (2 runs are under way)"
+	if got := b.describe(); !slices.Equal(got, []string{want}) {
+		t.Errorf("%q", got)
+	}
+}
