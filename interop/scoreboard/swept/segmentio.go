@@ -29,7 +29,8 @@ func segmentioProducer(ctx context.Context) error {
 func segmentioConsumer(ctx context.Context) error {
 	r := kafka.NewReader(kafka.ReaderConfig{
 		Brokers: brokers, GroupID: "g", Topic: "in",
-		Dialer: &kafka.Dialer{ClientID: name, Timeout: kafka.DefaultDialer.Timeout},
+		MaxWait: 500 * time.Millisecond, // Close and each rebalance wait for the fetches in flight
+		Dialer:  &kafka.Dialer{ClientID: name, Timeout: kafka.DefaultDialer.Timeout},
 	})
 	for ctx.Err() == nil {
 		m, err := r.FetchMessage(ctx)
