@@ -30,7 +30,7 @@ type activity struct {
 	busy    map[Source]int
 	changed map[Source]bool // since the last write
 
-	// samples are the first requests of each API that has points. They show which faults fit.
+	// samples are some requests of each API that has points. They show which faults fit.
 	samples  map[kmsg.Key][]kmsg.Request
 	software []string // the names and versions in ApiVersions
 	brokers  int
@@ -44,10 +44,11 @@ func newActivity() *activity {
 	}
 }
 
-// sample keeps a request if it is one of its source's first.
+// sample keeps a source's first requests, and ever fewer of the later ones.
 func (a *activity) sample(from Source, frame []byte) {
 	const perSource, perAPI = 8, 64
-	if a.counts[from] > perSource || len(a.samples[from.API]) == perAPI || !isSwept(from.API) {
+	n := a.counts[from]
+	if n > perSource && n&(n-1) != 0 || len(a.samples[from.API]) == perAPI || !isSwept(from.API) {
 		return
 	}
 	req := errorreply.ReadRequest(frame)

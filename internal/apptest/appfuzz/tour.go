@@ -90,8 +90,9 @@ type Faults struct {
 	AwaitsHeartbeat bool
 	// IsPrompt: no fault so far has left a client without a response, or a broker without its peers.
 	IsPrompt bool
-	// IsSingle: the current point or the file has one fault, of one request, after the start.
-	IsSingle bool
+	// IsBrief: the current point or the file has at most two faults, after the start. Each hits one
+	// request, or moves leaders.
+	IsBrief bool
 	Point    string // the current one; may be empty
 }
 
@@ -107,7 +108,8 @@ func (t Trial) Faults() Faults {
 	if t.tour != nil && t.tour.current != nil {
 		steps, f.Point = t.tour.current.steps, t.tour.current.String()
 	}
-	f.IsSingle = len(steps) == 1 && steps[0].isOfRequests() && steps[0].Aimed.Count == 0 &&
+	lasts := func(s Step) bool { return s.Own != MoveLeaders && (!s.isOfRequests() || s.Aimed.Count != 0) }
+	f.IsBrief = len(steps) > 0 && len(steps) <= 2 && !slices.ContainsFunc(steps, lasts) &&
 		slices.Contains(workAPIs, steps[0].API)
 	return f
 }

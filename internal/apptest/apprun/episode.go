@@ -88,9 +88,9 @@ func (p *pacer) endEpisode() {
 	if p.Begun == 0 || p.mayWaitForTimeout() {
 		return
 	}
-	if refused := p.unanswered(); p.IsSingle && !p.options.readsTopic() && len(refused) > 0 {
-		p.warn(finding{"rejected", fmt.Sprintf("one transient fault of one request makes the "+
-			"application reject %s%s", refused[0].id, andOthers(len(refused))), refused[0]}, "")
+	if refused := p.unanswered(); p.IsBrief && !p.options.readsTopic() && len(refused) > 0 {
+		p.warn(finding{"rejected", fmt.Sprintf("the application rejects %s%s after a fault that a "+
+			"retry would overcome", refused[0].id, andOthers(len(refused))), refused[0]}, "")
 	}
 	if stalled := p.episode.stalled; stalled >= slowRecovery {
 		p.warn(finding{"slow", fmt.Sprintf("the application stalls for %s after a fault that needs no "+
