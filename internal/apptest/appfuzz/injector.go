@@ -11,6 +11,7 @@ import (
 	"github.com/lockstep/lockstep/serve"
 	simrun "github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // sparedPrefix starts the client ids whose requests trigger no fault: the test's own clients.
@@ -29,7 +30,7 @@ type injector struct {
 	reaction  *reaction       // to the last fault
 	changes   int             // see Faults
 	isAwaited bool            // see Plan
-	// heartbeatOf is the source of a heartbeat that has had a fault, until it sends the next.
+	// heartbeatOf is the source whose next heartbeat shows what a fault has done to a member.
 	heartbeatOf *Source
 	from        Source           // of the current request
 	receiver    int32            // of the current request
@@ -93,17 +94,20 @@ func (s *Step) faultLabel() string { return fmt.Sprintf("%s/step-%d", s.kind(), 
 func (in *injector) OnHit(label string) {
 	if in.unhit[label] {
 		delete(in.unhit, label)
-		in.onFault(label)
+		in.onFault(label, slices.Contains(memberAPIs, in.from.API))
 	}
 }
 
 // onFault runs when the current request has had a fault.
-func (in *injector) onFault(label string) {
+func (in *injector) onFault(label string, mayAffectMember bool) {
 	in.receivers[label] = in.receiver
 	in.changes++
 	in.reaction = &reaction{newActivity(), in.from.Client}
+	sends := func(api kmsg.Key) bool { return in.activity.counts[Source{API: api}] > 0 }
 	if from := in.from; slices.Contains(heartbeatAPIs, from.API) {
 		in.heartbeatOf = &from
+	} else if i := slices.IndexFunc(heartbeatAPIs, sends); i >= 0 && mayAffectMember {
+		in.heartbeatOf = &Source{API: heartbeatAPIs[i]}
 	}
 }
 
@@ -116,7 +120,7 @@ func (in *injector) note(l *simrun.Live, from Source, frame []byte) {
 		in.reaction.add(from)
 		in.reaction.sample(from, frame)
 	}
-	if in.heartbeatOf != nil && *in.heartbeatOf == from {
+	if h := in.heartbeatOf; h != nil && (*h == from || *h == Source{API: from.API}) {
 		in.heartbeatOf = nil
 		if in.isAwaited {
 			in.changes++
@@ -148,6 +152,11 @@ func (in *injector) OnRequest(l *simrun.Live, broker int32, frame []byte) (begin
 		hasBegun, err := in.begin(l, &s, broker)
 		if err != nil {
 			in.err = fmt.Errorf("%s: %w", s, err)
+		}
+		if hasBegun && s.Own == MoveLeaders && s.Aimed.Delay > 0 {
+			late := once(serve.Fault{Kind: serve.DelayRequest, Delay: s.Aimed.Delay})
+			late.API = s.API
+			begin = append(begin, late.aimAt(from.Client))
 		}
 		if hasBegun {
 			in.addInjected(s)
@@ -187,7 +196,7 @@ func (in *injector) addInjected(s Step) {
 		in.unhit[s.faultLabel()] = true
 		in.changes++
 	} else {
-		in.onFault(s.faultLabel())
+		in.onFault(s.faultLabel(), s.Own == MoveLeaders && !slices.Contains(leaderAPIs, s.API))
 	}
 	at := len(in.injected)
 	if s.IsSequel {

@@ -16,6 +16,7 @@ const (
 	armedFor     = 5 * time.Second // of a fault that ends with its request
 	lastsFor     = 3 * time.Second // of an error that outlasts the first retries
 	delayedBy    = 2 * time.Second
+	movesWithin  = 100 * time.Millisecond // a leader, after the order
 	throttledFor = time.Second
 	// A client just above its quota gets tiny throttle times, in many responses.
 	tinyThrottle, tinyThrottles = time.Millisecond, 20
@@ -107,7 +108,8 @@ func outcomesOf(api kmsg.Key, a *activity) (all []outcome) {
 	}
 	add(slices.ContainsFunc(requests, errorreply.HasResponse), often, kind(serve.LoseResponse))
 	add(true, sometimes, kind(serve.LoseRequest))
-	add(a.brokers > 1 && slices.ContainsFunc(requests, hasLeader), sometimes, Step{Own: MoveLeaders})
+	add(a.brokers > 1 && slices.ContainsFunc(requests, hasLeader), sometimes,
+		Step{Own: MoveLeaders, Aimed: serve.Fault{Delay: serve.Duration(movesWithin)}})
 	add(a.isMember && slices.Contains(memberAPIs, api), sometimes, kind(serve.EvictMember))
 	add(slices.Contains(harmlessLate, api), sometimes, timed(serve.DelayRequest, delayedBy, 0))
 	mayThrottle := slices.ContainsFunc(requests, errorreply.HasThrottle)
@@ -130,7 +132,7 @@ func (s *Step) label() string {
 	if f.Applied {
 		text += " (applied)"
 	}
-	if f.Delay > 0 {
+	if f.Delay > 0 && s.isAimed() {
 		text += " " + f.Delay.String()
 	}
 	if f.Count > 1 {

@@ -123,6 +123,9 @@ var leaderAPIs = []kmsg.Key{
 }
 
 func (s Step) formatOwn() string {
+	if s.Aimed.Delay > 0 {
+		return "kind=" + s.Own + " delay=" + s.Aimed.Delay.String()
+	}
 	if !ownKinds[s.Own].hasDuration {
 		return "kind=" + s.Own
 	}
@@ -141,6 +144,10 @@ func (s *Step) parseOwn(words []string) error {
 		switch key, value, _ := strings.Cut(word, "="); {
 		case isOwnKind(word):
 			s.Own = value
+		case key == "delay" && slices.Contains(words, "kind="+MoveLeaders):
+			if err := schedule.ParseValue(value, (*time.Duration)(&s.Aimed.Delay)); err != nil {
+				return fmt.Errorf("delay: %w", err)
+			}
 		case key != "for":
 			return errors.New("this kind of fault takes only for=, not " + strconv.Quote(word))
 		default:

@@ -36,7 +36,8 @@ type Step struct {
 	// Aimed is a fault of a client or of requests, if it has a kind. Its duration is Fault.For, and
 	// the rest of Fault is unused.
 	Aimed serve.Fault
-	// Own is one of ownKinds, or empty. Its duration is Fault.For, too.
+	// Own is one of ownKinds, or empty. Its duration is Fault.For, too. With Aimed.Delay, the request of
+	// MoveLeaders arrives that much later, so that it meets a former leader.
 	Own string
 
 	// The injector sets these.

@@ -21,7 +21,9 @@ type point struct {
 	opens  *phase // that this point provokes; may be nil
 }
 
-func (p *point) own() *Step { return &p.steps[len(p.steps)-1] }
+func last(steps []Step) *Step { return &steps[len(steps)-1] }
+
+func (p *point) own() *Step { return last(p.steps) }
 
 func (p *point) String() string {
 	if p.isPair {

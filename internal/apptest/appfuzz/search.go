@@ -238,9 +238,6 @@ func (s *search) replay(ctx context.Context, f File) error {
 
 // fail adds a failure to the result. One without faults becomes the first, and decides the verdict.
 func (s *search) fail(v Verdict, r *run) *Failure {
-	if r.bug == nil && len(r.injected) > 0 { // the shrinker's runs have not looked
-		r.bug = libraryBugOf(r)
-	}
 	f := &Failure{
 		Seed: r.plan.Seed, Reason: r.Failure, Output: tail(r.Output), Faults: []string{},
 		Restarts: len(r.Exits), Exits: r.Exits, Refused: r.Refused, Dir: r.Dir,

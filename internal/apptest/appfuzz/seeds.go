@@ -22,7 +22,8 @@ type knownCause struct {
 const mostEarlyFailures = 3
 
 // seeds runs the seeds, and then shrinks and saves each failure with a new cause. Without KeepGoing
-// the first such failure ends the seeds. A seed that fails before its first fault does not.
+// the first such failure ends the seeds. A listed bug does not, nor a seed that fails before its
+// first fault.
 func (s *search) seeds(ctx context.Context, usual *activity, p profile) error {
 	var failed, early []*run
 	done := 0
@@ -36,7 +37,8 @@ func (s *search) seeds(ctx context.Context, usual *activity, p profile) error {
 		} else if isNew {
 			failed = append(failed, r)
 		}
-		return (s.KeepGoing || failed == nil) && len(early) < mostEarlyFailures
+		isUnlisted := func(r *run) bool { return r.bug == nil }
+		return (s.KeepGoing || !slices.ContainsFunc(failed, isUnlisted)) && len(early) < mostEarlyFailures
 	})
 	if n := s.result.SeedsWithoutFaults; n > 0 {
 		s.result.warn("seeds-without-faults", "no fault began in %s, which did not count as passed",

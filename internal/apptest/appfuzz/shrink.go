@@ -28,7 +28,8 @@ func (s *search) triage(ctx context.Context, found *run) error {
 	if errors.Is(err, limited.Err()) {
 		err = nil
 	}
-	if err == nil && len(k.best.injected) > 0 && s.addToFailure(k.best) {
+	k.best.bug = libraryBugOf(k.best)
+	if err == nil && len(k.best.injected) > 0 && (s.acceptsBug(k.best) || s.addToFailure(k.best)) {
 		return nil
 	}
 	var reproduced Rate

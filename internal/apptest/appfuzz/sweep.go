@@ -77,13 +77,13 @@ func (s *search) runTour(ctx context.Context, q *pointQueue, i uint64) (*run, er
 	return r, nil
 }
 
-// addPointToFailure adds a run's point to a failure with the same bug, or with the same symptom at
-// the same API.
+// addPointToFailure adds a run's point to a failure with the same bug, or with the same symptom
+// after the same kind of fault at the same API.
 func (s *search) addPointToFailure(r *run) bool {
 	for _, f := range s.result.Failures() {
 		steps := f.cause.steps
 		isAlike := f.cause.symptom == r.symptom() && len(steps) > 0 && r.point != nil &&
-			steps[len(steps)-1].API == r.injected[len(r.injected)-1].API
+			last(steps).API == last(r.injected).API && last(steps).kind() == last(r.injected).kind()
 		if f.KnownBug == r.bug && (isAlike || r.bug != nil) {
 			f.OtherPoints = append(f.OtherPoints, r.point.String())
 			return true

@@ -81,19 +81,19 @@ func (t *tour) blame(r *run) {
 // Faults is the state of a run's faults.
 type Faults struct {
 	Begun int
-	// Changes grows when a fault begins or hits, and when the next heartbeat follows a fault of one.
+	// Changes grows when a fault begins or hits, and when an awaited heartbeat comes.
 	Changes int
 	// IsArmed: a fault of a point or a regression file waits for its request.
 	IsArmed bool
-	// AwaitsHeartbeat: such a fault has hit a heartbeat, and its client has sent no other. A member
-	// without heartbeats works until its session expires.
+	// AwaitsHeartbeat: such a fault has hit a member or its coordinator, and no heartbeat has followed.
+	// A member works on until that heartbeat fails, or until its session expires.
 	AwaitsHeartbeat bool
 	// IsPrompt: no fault so far has left a client without a response, or a broker without its peers.
 	IsPrompt bool
 	// IsBrief: the current point or the file has at most two faults, after the start. Each hits one
 	// request, or moves leaders.
 	IsBrief bool
-	Point    string // the current one; may be empty
+	Point   string // the current one; may be empty
 }
 
 // Faults must be called on the simulation's loop.

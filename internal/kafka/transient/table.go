@@ -46,9 +46,9 @@ var table = map[kmsg.Key][]entry{
 	},
 	kmsg.Fetch: {
 		rejected(notLeader),
-		rejected(oldLeaderEpoch, since(9), hasLeaderEpochs),
+		rejected(oldLeaderEpoch, since(9)),
 		rejected("FETCH_SESSION_ID_NOT_FOUND", continuesSession),
-		rejected(newLeaderEpoch, since(9), hasLeaderEpochs),
+		rejected(newLeaderEpoch, since(9)),
 		rejected(unknownTopic),
 		rejected(unknownTopicID, since(13)),
 		rejected(storageError, since(6)),
@@ -59,15 +59,15 @@ var table = map[kmsg.Key][]entry{
 		// A new leader's high watermark is behind (KIP-207).
 		rejected("OFFSET_NOT_AVAILABLE", since(5), needsHighWatermark),
 		rejected(noLeader, before(5), needsHighWatermark),
-		rejected(oldLeaderEpoch, since(4), hasLeaderEpochs),
-		rejected(newLeaderEpoch, since(4), hasLeaderEpochs),
+		rejected(oldLeaderEpoch, since(4)),
+		rejected(newLeaderEpoch, since(4)),
 		rejected(unknownTopic), rejected(storageError),
 		rejected("REQUEST_TIMED_OUT", searchesByTime), // in tiered storage
 	},
 	kmsg.OffsetForLeaderEpoch: {
 		rejected(notLeader),
-		rejected(oldLeaderEpoch, since(2), hasLeaderEpochs),
-		rejected(newLeaderEpoch, since(2), hasLeaderEpochs),
+		rejected(oldLeaderEpoch, since(2)),
+		rejected(newLeaderEpoch, since(2)),
 		rejected(unknownTopic), rejected(storageError),
 	},
 	// These are errors of whole topics. Partitions without a leader are part of a normal response.

@@ -161,9 +161,9 @@ func TestErrorFitsOnlyRequestsThatKafkaFailsWithIt(t *testing.T) {
 			&kmsg.InitProducerIDRequest{},
 		},
 	} {
-		fits, spared := Fits(c.fits, c.Name, c.IsApplied), Fits(c.spared, c.Name, c.IsApplied)
+		fits, spared := Concerns(c.fits, c.Error), Concerns(c.spared, c.Error)
 		if !fits || spared {
-			t.Errorf("case %d, %+v: Fits returns %v and %v", i, c.Error, fits, spared)
+			t.Errorf("case %d, %+v: Concerns returns %v and %v", i, c.Error, fits, spared)
 		}
 	}
 }
