@@ -81,18 +81,19 @@ func (t *tour) blame(r *run) {
 // Faults is the state of a run's faults.
 type Faults struct {
 	Begun int
-	// Changes grows when a fault begins or hits, and when the next heartbeat follows a fault of one.
+	// Changes grows when a fault begins or hits, and when an awaited heartbeat comes.
 	Changes int
 	// IsArmed: a fault of a point or a regression file waits for its request.
 	IsArmed bool
-	// AwaitsHeartbeat: such a fault has hit a heartbeat, and its client has sent no other. A member
-	// without heartbeats works until its session expires.
+	// AwaitsHeartbeat: such a fault has hit a member or its coordinator, and no heartbeat has followed.
+	// A member works on until that heartbeat fails, or until its session expires.
 	AwaitsHeartbeat bool
 	// IsPrompt: no fault so far has left a client without a response, or a broker without its peers.
 	IsPrompt bool
-	// IsSingle: the current point or the file has one fault, of one request, after the start.
-	IsSingle bool
-	Point    string // the current one; may be empty
+	// IsBrief: the current point or the file has at most two faults, after the start. Each hits one
+	// request, or moves leaders.
+	IsBrief bool
+	Point   string // the current one; may be empty
 }
 
 // Faults must be called on the simulation's loop.
@@ -107,7 +108,8 @@ func (t Trial) Faults() Faults {
 	if t.tour != nil && t.tour.current != nil {
 		steps, f.Point = t.tour.current.steps, t.tour.current.String()
 	}
-	f.IsSingle = len(steps) == 1 && steps[0].isOfRequests() && steps[0].Aimed.Count == 0 &&
+	lasts := func(s Step) bool { return s.Own != MoveLeaders && (!s.isOfRequests() || s.Aimed.Count != 0) }
+	f.IsBrief = len(steps) > 0 && len(steps) <= 2 && !slices.ContainsFunc(steps, lasts) &&
 		slices.Contains(workAPIs, steps[0].API)
 	return f
 }
