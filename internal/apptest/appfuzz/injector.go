@@ -196,7 +196,7 @@ func (in *injector) addInjected(s Step) {
 		in.unhit[s.faultLabel()] = true
 		in.changes++
 	} else {
-		in.onFault(s.faultLabel(), s.Own == MoveLeaders && !slices.Contains(leaderAPIs, s.API))
+		in.onFault(s.faultLabel(), s.Own != MoveLeaders || !slices.Contains(leaderAPIs, s.API))
 	}
 	at := len(in.injected)
 	if s.IsSequel {

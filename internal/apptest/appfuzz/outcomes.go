@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/internal/kafka/errorreply"
 	"github.com/lockstep/lockstep/internal/kafka/transient"
 	"github.com/lockstep/lockstep/serve"
+	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -17,6 +18,7 @@ const (
 	lastsFor     = 3 * time.Second // of an error that outlasts the first retries
 	delayedBy    = 2 * time.Second
 	movesWithin  = 100 * time.Millisecond // a leader, after the order
+	downFor      = 2 * time.Second        // of a killed broker
 	throttledFor = time.Second
 	// A client just above its quota gets tiny throttle times, in many responses.
 	tinyThrottle, tinyThrottles = time.Millisecond, 20
@@ -110,6 +112,9 @@ func outcomesOf(api kmsg.Key, a *activity) (all []outcome) {
 	add(true, sometimes, kind(serve.LoseRequest))
 	add(a.brokers > 1 && slices.ContainsFunc(requests, hasLeader), sometimes,
 		Step{Own: MoveLeaders, Aimed: serve.Fault{Delay: serve.Duration(movesWithin)}})
+	killed := atReceiver(schedule.Kill, "", 0)
+	killed.Fault.For = downFor
+	add(true, rarely, killed)
 	add(a.isMember && slices.Contains(memberAPIs, api), sometimes, kind(serve.EvictMember))
 	add(slices.Contains(harmlessLate, api), sometimes, timed(serve.DelayRequest, delayedBy, 0))
 	mayThrottle := slices.ContainsFunc(requests, errorreply.HasThrottle)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/serve"
+	"github.com/lockstep/lockstep/sim/schedule"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -88,7 +89,7 @@ type Faults struct {
 	// AwaitsHeartbeat: such a fault has hit a member or its coordinator, and no heartbeat has followed.
 	// A member works on until that heartbeat fails, or until its session expires.
 	AwaitsHeartbeat bool
-	// IsPrompt: no fault so far has left a client without a response, or a broker without its peers.
+	// IsPrompt: no fault so far has left a client without a response, or a broker away for long.
 	IsPrompt bool
 	// IsBrief: the current point or the file has at most two faults, after the start. Each hits one
 	// request, or moves leaders.
@@ -125,6 +126,9 @@ func (t Trial) NextPoint() bool { return t.tour != nil && t.tour.next() }
 func (s Step) isSilent() bool {
 	if s.kind() == serve.DelayRequest {
 		return s.aimAt(sender).Delay > serve.Duration(delayedBy)
+	}
+	if s.kind() == schedule.Kill.String() { // its connections close
+		return s.Fault.For > downFor
 	}
 	return !s.isOfRequests() && s.kind() != serve.CutClient && s.Own != MoveLeaders &&
 		s.Own != RestartInstance

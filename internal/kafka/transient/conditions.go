@@ -116,11 +116,6 @@ func hasTopicIDs(req kmsg.Request) bool {
 	return slices.ContainsFunc(req.(*kmsg.MetadataRequest).Topics, hasID)
 }
 
-func createsTopics(req kmsg.Request) bool {
-	r := req.(*kmsg.MetadataRequest)
-	return r.Version < 4 || r.AllowAutoTopicCreation
-}
-
 func requiresStable(req kmsg.Request) bool { return req.(*kmsg.OffsetFetchRequest).RequireStable }
 
 func isTransactional(req kmsg.Request) bool {

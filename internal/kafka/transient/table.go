@@ -73,7 +73,7 @@ var table = map[kmsg.Key][]entry{
 	// These are errors of whole topics. Partitions without a leader are part of a normal response.
 	kmsg.Metadata: {
 		rejected(unknownTopic, not(hasTopicIDs)),
-		rejected(noLeader, not(hasTopicIDs), createsTopics),
+		rejected(noLeader, not(hasTopicIDs)),
 		rejected(unknownTopicID, hasTopicIDs),
 	},
 	kmsg.FindCoordinator: {rejected(unavailable)},

@@ -137,10 +137,6 @@ func TestErrorFitsOnlyRequestsThatKafkaFailsWithIt(t *testing.T) {
 		{Error{"REQUEST_TIMED_OUT", false}, listOffsets(5, 1, 0), listOffsets(5, -1, 0)},
 		{Error{oldLeaderEpoch, false}, listOffsets(4, -1, 0), listOffsets(4, -1, -1)},
 		{Error{unknownTopicID, false}, byID, &kmsg.MetadataRequest{}},
-		{
-			Error{noLeader, false}, &kmsg.MetadataRequest{Version: 3},
-			&kmsg.MetadataRequest{Version: 4},
-		},
 		{Error{rebalancing, false}, commit(9, classic), commit(9, modern)},
 		{Error{oldGeneration, false}, commit(8, modern), commit(8, "")},
 		{Error{staleMemberEpoch, false}, commit(9, modern), commit(9, classic)},
