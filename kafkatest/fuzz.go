@@ -49,7 +49,8 @@ func Timeout(d time.Duration) Option { return func(o *options) { o.fuzz.timeout 
 // and the test's name.
 func RegressionDir(dir string) Option { return func(o *options) { o.fuzz.dir = dir } }
 
-// KeepGoing has Fuzz run all points and seeds, also after a failure. It reports one failure for each cause.
+// KeepGoing has Fuzz run all points and seeds, also after a failure. It reports one failure for
+// each cause.
 func KeepGoing() Option { return func(o *options) { o.fuzz.keepGoing = true } }
 
 // Without names kinds of fault that Fuzz omits, such as "outage".

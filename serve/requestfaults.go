@@ -133,7 +133,7 @@ func (s *Server) fail(f *clientFault, r *request, topic errorreply.Topic) bool {
 	}
 	r.input.Label = f.Label
 	switch {
-	case !errorreply.HasResponse(r.body()): // a broker reports errors of acks=0 by closing the connection
+	case !errorreply.HasResponse(r.body()): // with acks=0 an error closes the connection
 		if f.Applied {
 			s.input(*r.input)
 		}

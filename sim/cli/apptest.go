@@ -39,7 +39,8 @@ LOCKSTEP_ADMIN_PASSWORD.
 Exit codes: 0 passed, 1 failed, 2 usage, 3 the test fails without any fault, 130 interrupted.
 `
 
-// The defaults of --app. With them a transactional pipeline takes less than ten minutes on two cores.
+// The defaults of --app. With them a transactional pipeline takes less than ten minutes on two
+// cores.
 const (
 	defaultSweep = 5 * time.Minute
 	mostAppRuns  = 24
@@ -118,7 +119,7 @@ func (o *testFlags) complete(f *pflag.FlagSet) (err error) {
 	}
 	o.Name, o.FirstSeed = o.app.App+strings.Join(f.Args(), " "), o.seeds.from
 	o.RunsApplication, o.app.Timeout = o.app.isUsed(), o.Timeout
-	o.Without = append(o.Without, o.app.Unfit()...)
+	o.Without, o.ChecksAtEnd = append(o.Without, o.app.Unfit()...), o.app.Check != ""
 	if !f.Changed("longest-fault") && o.Timeout == 0 { // a limit may leave no time for an outage
 		o.OutageFor = appfuzz.DefaultOutage
 	}

@@ -89,7 +89,8 @@ func TestWarningCanFailOrBeAccepted(t *testing.T) {
 	if !strings.Contains(f.Reason, "although its group has committed offset") {
 		t.Errorf("%s", f.Reason)
 	}
-	r := replayApp(t, exitOK, "after-error-exits", flags, failedCommit, "--known", "the commit has failed")
+	known := []string{"--known", "the commit has failed"}
+	r := replayApp(t, exitOK, "after-error-exits", flags+"--warnings fail", failedCommit, known...)
 	if r.Warnings != nil || !strings.Contains(r.String(), "passed with 1 known failure") {
 		t.Errorf("%s", &r)
 	}

@@ -57,8 +57,10 @@ type cause struct {
 // explains reports whether a failed run has the symptom, and faults like all of the cause's.
 func (c *cause) explains(r *run) bool {
 	if c.text != "" {
-		return r.bug != nil && r.bug.Name == c.text ||
-			strings.Contains(r.Failure, c.text) || strings.Contains(r.Output, c.text)
+		// A warning can quote the output. To accept it accepts no failure of the same run.
+		isQuoted := func(w Warning) bool { return strings.Contains(w.Text, c.text) }
+		return r.bug != nil && r.bug.Name == c.text || strings.Contains(r.Failure, c.text) ||
+			strings.Contains(r.Output, c.text) && !slices.ContainsFunc(r.Warnings, isQuoted)
 	}
 	// Older files have the words of a failed check as their symptom.
 	return slices.Contains([]string{"", r.symptom(), symptomOf(r.Failure)}, c.symptom) &&

@@ -26,7 +26,7 @@ type injector struct {
 	activity *activity
 	err      error // of a step that does not fit the cluster
 
-	unhit     map[string]bool // the labels of the faults that have begun, and have hit no request yet
+	unhit     map[string]bool // by label: the fault has begun, and has hit no request yet
 	reaction  *reaction       // to the last fault
 	changes   int             // see Faults
 	isAwaited bool            // see Plan
@@ -48,8 +48,9 @@ type injector struct {
 
 func newInjector(p Plan) *injector {
 	in := &injector{
-		activity: newActivity(), reaction: &reaction{activity: newActivity()}, sequelStarts: map[int]int{},
-		unhit: map[string]bool{}, receivers: map[string]int32{}, isAwaited: p.IsAwaited,
+		activity: newActivity(), reaction: &reaction{activity: newActivity()},
+		sequelStarts: map[int]int{}, unhit: map[string]bool{}, receivers: map[string]int32{},
+		isAwaited: p.IsAwaited,
 	}
 	in.arm(p.Steps)
 	return in
@@ -171,7 +172,8 @@ func IsSpared(client string) bool { return strings.HasPrefix(client, sparedPrefi
 
 func (in *injector) isDue(s *Step, from Source) bool {
 	if s.IsRetry {
-		if broker, hasHit := in.receivers[in.plan[s.index-1].faultLabel()]; !hasHit || broker != in.receiver {
+		broker, hasHit := in.receivers[in.plan[s.index-1].faultLabel()]
+		if !hasHit || broker != in.receiver {
 			return false
 		}
 	}
@@ -180,8 +182,8 @@ func (in *injector) isDue(s *Step, from Source) bool {
 		(hasStart || !s.IsSequel) && in.activity.counts[s.Source] >= before+s.Number
 }
 
-// suits reports whether a step of all clients may aim its error at the sender of a request. Only one
-// of them may have a transactional id, for example.
+// suits reports whether a step of all clients may aim its error at the sender of a request. Only
+// one of them may have a transactional id, for example.
 func (s *Step) suits(frame []byte) bool {
 	if s.Client != "" || s.Aimed.Error == "" || s.Aimed.API != "" {
 		return true

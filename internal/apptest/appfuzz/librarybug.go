@@ -29,6 +29,9 @@ type listedBug struct {
 	Timeline string `json:"timeline"` // a line of the timeline
 }
 
+// wrongOutputs are the symptoms that only a bug with a pattern for its failure can explain.
+var wrongOutputs = []string{"lost", "duplicated", "reordered"}
+
 //go:embed librarybugs.json
 var libraryBugsFile []byte
 
@@ -57,6 +60,9 @@ func libraryBugOf(r *run) *LibraryBug {
 	})
 	for i := range listedBugs() {
 		b := &listedBugs()[i]
+		if b.Failure == "" && slices.Contains(wrongOutputs, r.Symptom) {
+			continue
+		}
 		if matches(b.Software, r.activity.software...) && matches(b.Failure, r.Failure, r.Output) &&
 			matches(b.Faults, strings.Join(faults, ", then ")) &&
 			(b.Timeline == "" || matches(b.Timeline, lines()...)) {

@@ -137,7 +137,7 @@ func (s *Step) label() string {
 	if f.Applied {
 		text += " (applied)"
 	}
-	if f.Delay > 0 && s.isAimed() {
+	if f.Delay > 0 {
 		text += " " + f.Delay.String()
 	}
 	if f.Count > 1 {

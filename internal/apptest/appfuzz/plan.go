@@ -17,8 +17,8 @@ import (
 type Plan struct {
 	Seed  uint64
 	Steps []Step
-	// IsAwaited: the run of an application keeps it busy until each step has met its request. A seed
-	// has many steps, and may draw requests that never come.
+	// IsAwaited: the run of an application keeps it busy until each step has met its request. A
+	// seed has many steps, and may draw requests that never come.
 	IsAwaited bool
 }
 
@@ -36,8 +36,8 @@ type Step struct {
 	// Aimed is a fault of a client or of requests, if it has a kind. Its duration is Fault.For, and
 	// the rest of Fault is unused.
 	Aimed serve.Fault
-	// Own is one of ownKinds, or empty. Its duration is Fault.For, too. With Aimed.Delay, the request of
-	// MoveLeaders arrives that much later, so that it meets a former leader.
+	// Own is one of ownKinds, or empty. Its duration is Fault.For, too. With Aimed.Delay, the
+	// request of MoveLeaders arrives that much later, so that it meets a former leader.
 	Own string
 
 	// The injector sets these.

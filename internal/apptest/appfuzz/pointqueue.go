@@ -106,16 +106,19 @@ func (q *pointQueue) takeForRun(ctx context.Context) *point {
 	return nil
 }
 
-// finish ends a visit. reaction has the requests after the fault; it is nil if the point has failed.
+// finish ends a visit. reaction has the requests after the fault; it is nil if the point has
+// failed.
 func (q *pointQueue) finish(p *point, isReached bool, reaction *reaction) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	p.isReached = isReached
 	if t := q.coverage.tallyOf(p); isReached {
 		t.Reached++
 	} else {
 		t.NotReached = append(t.NotReached, p.String())
 	}
-	if isReached && reaction != nil {
+	if isReached && reaction != nil && !p.hasReaction {
+		p.hasReaction = true
 		q.add(q.planner.after(p, reaction))
 	}
 	q.endVisit()
@@ -127,6 +130,18 @@ func (q *pointQueue) putBack(p *point) {
 	defer q.mu.Unlock()
 	q.waiting = slices.Insert(q.waiting, 0, p)
 	q.endVisit()
+}
+
+// again takes back the visits of some points, because their run has ended without its last check.
+func (q *pointQueue) again(points []*point) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, p := range points {
+		if p.isReached {
+			q.coverage.tallyOf(p).Reached--
+			q.waiting = slices.Insert(q.waiting, 0, p)
+		}
+	}
 }
 
 func (q *pointQueue) endVisit() {

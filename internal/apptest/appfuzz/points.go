@@ -19,6 +19,10 @@ type point struct {
 	rank   int // the sweep tries low ranks first
 	isPair bool
 	opens  *phase // that this point provokes; may be nil
+
+	// The queue sets these.
+	isReached   bool
+	hasReaction bool // its points or pairs exist
 }
 
 func last(steps []Step) *Step { return &steps[len(steps)-1] }
@@ -174,7 +178,7 @@ func (m *planner) startPoints(api kmsg.Key) (all []*point) {
 
 // after returns the points or pairs that follow from the requests after a point's fault.
 func (m *planner) after(p *point, reaction *reaction) (all []*point) {
-	if p.phase != steady {
+	if p.phase != steady || len(reaction.counts) == 0 {
 		return nil
 	}
 	first := p.own()
@@ -194,7 +198,9 @@ func (m *planner) after(p *point, reaction *reaction) (all []*point) {
 		}
 		caused = nil
 	}
-	isOfOther := func(api kmsg.Key) bool { return reaction.counts[Source{api, reaction.client}] == 0 }
+	isOfOther := func(api kmsg.Key) bool {
+		return reaction.counts[Source{api, reaction.client}] == 0
+	}
 	return append(all, m.pairs(p, slices.DeleteFunc(caused, isOfOther), reaction.activity)...)
 }
 

@@ -123,3 +123,27 @@ func TestOnlyAClientThatSendsLeaderEpochsGetsTheirErrors(t *testing.T) {
 		t.Errorf("without epochs: %t; with some: %t", has(fetch(-1)), has(fetch(-1), fetch(0)))
 	}
 }
+
+func TestAnAcceptedWarningAcceptsNoFailureOfItsRun(t *testing.T) {
+	known := cause{text: "the commit has failed"}
+	r := &run{Outcome: Outcome{Failure: "id-000001 is lost", Output: "panic: the commit has failed"}}
+	if !known.explains(r) {
+		t.Error("the text in the output does not count")
+	}
+	if r.Warnings = []Warning{{Text: "an instance exits with " + r.Output}}; known.explains(r) {
+		t.Error("the warning's text hides the loss")
+	}
+}
+
+func TestPointsOfARunWithoutItsLastCheckAreTriedAgain(t *testing.T) {
+	q := queueOf(sending(kmsg.Heartbeat, kmsg.JoinGroup))
+	p, after := q.takeInRun(), &reaction{sending(kmsg.JoinGroup), "app"}
+	q.finish(p, true, after)
+	all := q.coverage.Points.All
+	if q.again([]*point{p}); q.coverage.Points.Reached != 0 || q.takeInRun() != p {
+		t.Fatalf("%+v", q.coverage)
+	}
+	if q.finish(p, true, after); q.coverage.Points.Reached != 1 || q.coverage.Points.All != all {
+		t.Errorf("%+v, want %d points", q.coverage, all)
+	}
+}

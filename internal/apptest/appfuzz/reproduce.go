@@ -14,8 +14,8 @@ import (
 // isReliable reports whether at least four of five runs have failed.
 func (r Rate) isReliable() bool { return 5*r.Failed >= 4*r.Runs }
 
-// makeReliable measures how often the best plan fails. If that is rare, it tries plans that give the
-// bug more chances, and then measures the best of them more exactly, all within ShrinkFor.
+// makeReliable measures how often the best plan fails. If that is rare, it tries plans that give
+// the bug more chances, and then measures the best of them more exactly, all within ShrinkFor.
 func (k *shrinker) makeReliable(ctx context.Context, original []Step) (Rate, error) {
 	const moreRuns = 4 // times Repeats
 	rate, _, err := k.measure(ctx, k.best.injected, k.Repeats)
@@ -73,7 +73,7 @@ func (k *shrinker) measure(ctx context.Context, steps []Step, n int) (rate Rate,
 		return rate, nil, ctx.Err()
 	}
 	k.report(false, "running the test %s with %s", count(n, "time"), count(len(steps), "fault"))
-	do := k.inTurn(repeatTitle, Purpose{IsRepeat: true}, k.plan(steps))
+	do := k.inTurn(repeatTitle, Purpose{}, k.plan(steps))
 	err := k.each(ctx, uint64(n), do, func(r *run) bool {
 		if rate.Runs++; k.isAlike(r) {
 			if rate.Failed++; failed == nil || len(r.injected) > len(failed.injected) {

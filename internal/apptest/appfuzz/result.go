@@ -29,7 +29,8 @@ type Result struct {
 	Injected map[string]int `json:"faultsInjected"` // by seeds, for each kind
 	Sweep    *Coverage      `json:"sweep,omitempty"`
 	Warnings []Warning      `json:"warnings,omitempty"`
-	// Outdated are regression files that did not fail, but with a fault that hit in none of the runs.
+	// Outdated are regression files that did not fail, but with a fault that hit in none of the
+	// runs.
 	Outdated []string `json:"outdatedFiles,omitempty"`
 	Failure  *Failure `json:"failure,omitempty"`
 	// Further are the failures after the first one, each with another cause.
@@ -38,10 +39,10 @@ type Result struct {
 	Known map[string]int `json:"knownFailures,omitempty"`
 	// SeedsWithoutFaults passed, but none of their faults began. Seeds does not count them.
 	SeedsWithoutFaults int `json:"seedsWithoutFaults,omitempty"`
-	Restarts           int `json:"restarts,omitempty"` // of instances that exited, in all seeds
+	Restarts           int `json:"restarts,omitempty"` // of instances that exited
 	// Exits counts those exits by their reason. Reasons that differ only in numbers count as one.
 	Exits map[string]int `json:"exitReasons,omitempty"`
-	// Records were the input of all seeds and files. No instance has acknowledged the refused ones.
+	// Records were the input of the runs with faults. No instance has acknowledged the refused ones.
 	Records int `json:"records,omitempty"`
 	Refused int `json:"refusedRecords,omitempty"`
 	// Missed are faults that did not begin, because no signal would have reached the application.
@@ -176,7 +177,8 @@ func (r *Result) lastLine() string {
 		verdict += " with " + strings.Join(buts, " and ")
 	}
 	if parts = []string{count(r.Replayed, "regression file")}; r.Sweep != nil {
-		parts = append(parts, count(r.Sweep.Points.Reached, "point"), count(r.Sweep.Pairs.Reached, "pair"))
+		points, pairs := r.Sweep.Points.Reached, r.Sweep.Pairs.Reached
+		parts = append(parts, count(points, "point"), count(pairs, "pair"))
 	}
 	text := verdict + ": " + strings.Join(parts, ", ")
 	if r.Seeds > 0 || r.Replayed == 0 && r.Sweep == nil { // only the faults of seeds are counted
@@ -210,7 +212,8 @@ func (f *Failure) write(b *strings.Builder) {
 	}
 	if bug := f.KnownBug; bug != nil {
 		fmt.Fprintf(b, "This looks like the known bug %s: %s.\n    %s\n    Workaround: %s\n"+
-			"    To accept it, pass --known %[1]s, or save the line \"known %[1]s\" as a regression file.\n",
+			"    To accept it, pass --known %[1]s, "+
+			"or save the line \"known %[1]s\" as a regression file.\n",
 			bug.Name, bug.Summary, bug.Link, bug.Workaround)
 	}
 	output := strings.TrimRight(f.Output, "\r\n")
@@ -249,7 +252,7 @@ func (f *Failure) write(b *strings.Builder) {
 	case hasNoFault:
 		b.WriteString("The test is broken or flaky, or its parallel runs share a file, a port " +
 			"or a variable: try one worker.\n")
-	case !f.IsRegression && (f.Point == "" || f.KnownBug == nil):
+	case !f.IsRegression && (f.File != "" || f.KnownBug == nil):
 		if !f.IsShrunk {
 			b.WriteString("Shrinking did not finish. ")
 		}

@@ -98,6 +98,7 @@ func (s *search) runWith(ctx context.Context, title string, p Plan, t Trial) (*r
 	defer s.status.remove(status)
 	t.Seed, t.Observer, t.Timeout, t.WaitTimeout = p.Seed, in, s.timeout(p), time.Minute
 	t.Report, t.Habits = func(text string) { s.report(false, "%s", text) }, s.habits
+	t.IsKnown = func(warning string) bool { return s.knownWith(warning) != nil }
 	t.SetStatus = func(now Status) { s.status.set(status, now) }
 	for _, step := range p.Steps {
 		t.WaitTimeout += step.Fault.For

@@ -51,6 +51,7 @@ type Options struct {
 	OutageFor       time.Duration // the duration of an outage, if it exceeds LongestFault
 	Without         []string      // kinds of fault that neither the seeds nor the sweep have
 	RunsApplication bool          // the test calls Trial.Attach
+	ChecksAtEnd     bool          // a run that fails skips a check of what its earlier points have done
 	KeepGoing       bool          // all files and seeds run, also after a failure
 }
 
@@ -85,6 +86,7 @@ type search struct {
 	usual  time.Duration // the longest run without faults; 0 if there was none
 	habits Habits
 	known  []knownCause
+	spared []Step // after which the sweep has shown a known bug; see withoutErrorsOf
 	result Result
 	status statusBoard
 
@@ -135,15 +137,15 @@ func (s *search) watched(ctx context.Context) error {
 }
 
 func (s *search) all(ctx context.Context) error {
-	seen, err := s.baseline(ctx)
-	if err != nil || s.result.Failure != nil {
-		return err
-	}
 	for _, f := range s.Files {
 		if f.IsKnown {
 			s.known = append(s.known, f.knownCauses()...)
 			s.result.Known[f.Name] = 0
 		}
+	}
+	seen, err := s.baseline(ctx)
+	if err != nil || s.result.Failure != nil {
+		return err
 	}
 	for _, f := range s.Files {
 		if f.IsKnown {
@@ -163,11 +165,9 @@ func (s *search) all(ctx context.Context) error {
 			"cluster's brokers, and that its client id does not start with %q", sparedPrefix)
 	}
 	if s.SweepFor > 0 {
-		known, err := s.sweep(ctx, seen[0], profile)
-		if err != nil || s.hasEnded() {
+		if err := s.sweep(ctx, seen[0], profile); err != nil || s.hasEnded() {
 			return err
 		}
-		profile = profile.withoutErrorsOf(known)
 	}
 	if s.Seeds == 0 {
 		return nil
@@ -196,7 +196,10 @@ func (s *search) baseline(ctx context.Context) (seen []*activity, err error) {
 			s.fail(FailsWithoutFaults, r)
 		}
 		seen, usual = append(seen, r.activity), max(usual, r.Took, time.Millisecond)
-		habits = Habits{habits.Commits && r.Commits, habits.ReadsFromPast || r.ReadsFromPast}
+		habits = Habits{
+			habits.Commits && r.Commits, habits.ReadsFromPast || r.ReadsFromPast,
+			habits.Stalls || r.Stalls,
+		}
 		s.result.addWarnings(r)
 		return !r.failed()
 	})
@@ -254,7 +257,10 @@ func (s *search) fail(v Verdict, r *run) *Failure {
 	if v == FailsWithoutFaults {
 		all = append([]*Failure{f}, s.result.Failures()...)
 	}
-	s.result.Verdict, s.result.Failure, s.result.Further = v, all[0], all[1:]
+	if s.result.Verdict != FailsWithoutFaults {
+		s.result.Verdict = v
+	}
+	s.result.Failure, s.result.Further = all[0], all[1:]
 	return f
 }
 

@@ -38,7 +38,8 @@ func (s *search) seeds(ctx context.Context, usual *activity, p profile) error {
 			failed = append(failed, r)
 		}
 		isUnlisted := func(r *run) bool { return r.bug == nil }
-		return (s.KeepGoing || !slices.ContainsFunc(failed, isUnlisted)) && len(early) < mostEarlyFailures
+		hasEnded := !s.KeepGoing && slices.ContainsFunc(failed, isUnlisted)
+		return !hasEnded && len(early) < mostEarlyFailures
 	})
 	if n := s.result.SeedsWithoutFaults; n > 0 {
 		s.result.warn("seeds-without-faults", "no fault began in %s, which did not count as passed",
@@ -74,7 +75,7 @@ func (s *search) seeds(ctx context.Context, usual *activity, p profile) error {
 func (s *search) runSeed(ctx context.Context, seed uint64, usual *activity,
 	p profile) (*run, error) {
 	for attempt := 0; ; attempt++ {
-		plan := p.draw(seed+uint64(attempt)<<32, &s.Options).withSeed(seed)
+		plan := p.withoutErrorsOf(s.spared).draw(seed+uint64(attempt)<<32, &s.Options).withSeed(seed)
 		r, err := s.once(ctx, fmt.Sprint("seed ", seed), plan, Purpose{})
 		if err != nil {
 			return nil, err

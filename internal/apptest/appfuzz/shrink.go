@@ -12,7 +12,7 @@ const retries = 3
 
 const repeatTitle = "a repeat of the failure"
 
-var shrinking = Purpose{IsRepeat: true, IsShrinking: true}
+var shrinking = Purpose{IsShrinking: true}
 
 // triage shrinks a failure, measures how often it reproduces, and saves it. An interrupted triage
 // saves the smallest failure so far.
@@ -37,9 +37,7 @@ func (s *search) triage(ctx context.Context, found *run) error {
 		reproduced, err = k.makeReliable(ctx, found.injected)
 	}
 	if err == nil && len(k.best.injected) > 0 {
-		// The test may be flaky, or may have broken since the first runs.
-		s.report(false, "checking that the test still passes without faults")
-		_, err = k.try(ctx, s.Repeats, []Step{})
+		err = k.checkWithoutFaults(ctx)
 	}
 	if len(k.best.injected) == 0 {
 		s.fail(FailsWithoutFaults, k.best)
@@ -63,6 +61,14 @@ type shrinker struct {
 
 func (k *shrinker) plan(steps []Step) Plan {
 	return Plan{Seed: k.best.plan.Seed, Steps: steps, IsAwaited: k.best.plan.IsAwaited}
+}
+
+// checkWithoutFaults keeps a run without faults if it fails. The test may be flaky, or may have
+// broken after the first runs.
+func (k *shrinker) checkWithoutFaults(ctx context.Context) error {
+	k.report(false, "checking that the test still passes without faults")
+	_, err := k.try(ctx, k.Repeats, []Step{})
+	return err
 }
 
 func (k *shrinker) shrink(ctx context.Context) error {

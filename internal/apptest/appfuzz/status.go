@@ -103,7 +103,8 @@ func (b *statusBoard) setHeadline(f func() string) {
 	b.headline = f
 }
 
-// describe returns the progress of a sweep, and the longest wait unless that is ordinary in a sweep.
+// describe returns the progress of a sweep, and the longest wait unless that is ordinary in a
+// sweep.
 func (b *statusBoard) describe() (lines []string) {
 	const ordinaryWait = 10 * time.Second
 	b.mu.Lock()

@@ -1,10 +1,10 @@
 package appfuzz
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
-	"slices"
 	"time"
 )
 
@@ -12,9 +12,8 @@ import (
 // have few points to blame, and its report stays readable.
 const tourTime = 40 * time.Second
 
-// sweep tries each point, and then the pairs, until SweepFor is over. It returns the faults after
-// which known bugs have shown. Those do not end the search.
-func (s *search) sweep(ctx context.Context, usual *activity, p profile) (known []Step, _ error) {
+// sweep tries each point, and then the pairs, until SweepFor is over. Known bugs do not end it.
+func (s *search) sweep(ctx context.Context, usual *activity, p profile) error {
 	q := newPointQueue(&planner{&s.Options, usual, p, map[string]bool{}}, s.SweepFor)
 	s.report(false, "sweeping %s for at most %s; the application's reactions add more",
 		count(len(q.waiting), "point"), s.SweepFor)
@@ -27,7 +26,7 @@ func (s *search) sweep(ctx context.Context, usual *activity, p profile) (known [
 		}
 		isAccepted := s.accepts(r)
 		if isAccepted || r.bug != nil {
-			known = append(known, r.injected[max(len(r.injected)-1, 0):]...)
+			s.spared = append(s.spared, r.injected[max(len(r.injected)-1, 0):]...)
 		}
 		if !isAccepted {
 			s.report(false, "%s failed: %s", r.name(), r.Failure)
@@ -38,11 +37,15 @@ func (s *search) sweep(ctx context.Context, usual *activity, p profile) (known [
 	s.status.setHeadline(nil)
 	s.result.Sweep = q.result()
 	for _, r := range failed {
+		if r.point == nil {
+			s.fail(FailsWithoutFaults, r)
+			break
+		}
 		if !s.addPointToFailure(r) {
 			err = errors.Join(err, s.confirm(ctx, r))
 		}
 	}
-	return known, err
+	return err
 }
 
 // runTour returns nil, nil when no point is left.
@@ -68,8 +71,11 @@ func (s *search) runTour(ctx context.Context, q *pointQueue, i uint64) (*run, er
 		}
 		return r, err
 	case r.failed():
+		isCutShort := t.current != nil
 		t.blame(r)
-		r.bug = libraryBugOf(r)
+		if r.bug = libraryBugOf(r); s.ChecksAtEnd && isCutShort {
+			q.again(r.earlier)
+		}
 	default:
 		t.leave()
 	}
@@ -82,7 +88,7 @@ func (s *search) runTour(ctx context.Context, q *pointQueue, i uint64) (*run, er
 func (s *search) addPointToFailure(r *run) bool {
 	for _, f := range s.result.Failures() {
 		steps := f.cause.steps
-		isAlike := f.cause.symptom == r.symptom() && len(steps) > 0 && r.point != nil &&
+		isAlike := f.cause.symptom == r.symptom() && len(steps) > 0 &&
 			last(steps).API == last(r.injected).API && last(steps).kind() == last(r.injected).kind()
 		if f.KnownBug == r.bug && (isAlike || r.bug != nil) {
 			f.OtherPoints = append(f.OtherPoints, r.point.String())
@@ -94,11 +100,7 @@ func (s *search) addPointToFailure(r *run) bool {
 
 // confirm runs a failed point alone, measures how often it fails, and saves it. If it never does,
 // an earlier point of its run may have caused what only a later check has found.
-func (s *search) confirm(ctx context.Context, found *run) (err error) {
-	if found.point == nil {
-		s.fail(FailsWithoutFaults, found)
-		return nil
-	}
+func (s *search) confirm(ctx context.Context, found *run) error {
 	if found.bug != nil { // a regression file would only repeat the sweep
 		s.fail(Failed, found)
 		return nil
@@ -106,44 +108,59 @@ func (s *search) confirm(ctx context.Context, found *run) (err error) {
 	limited, cancel := context.WithTimeout(ctx, s.ShrinkFor)
 	defer cancel()
 	k := &shrinker{search: s, best: found}
-	rate, alone, err := k.measure(limited, found.injected, s.Repeats)
-	for _, p := range s.suspects(limited, k, rate, found.earlier) {
-		found = &run{point: p}
-		rate, alone, err = k.measure(limited, p.steps, s.Repeats)
+	rate, err := k.measurePoint(limited)
+	if err == nil && rate.Failed == 0 && k.blameEarlier(limited, found.earlier) {
+		if s.accepts(k.best) {
+			return nil
+		}
+		rate, err = k.measurePoint(limited)
 	}
-	if alone != nil { // its recording is shorter
-		k.best = alone
+	if err == nil && !rate.isReliable() {
+		err = k.checkWithoutFaults(limited)
 	}
-	k.best.point = found.point
-	f := s.fail(Failed, k.best)
-	f.Reproduced, f.IsShrunk, f.ReplayRuns = rate, true, runsFor(rate)
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = ctx.Err()
 	}
+	if len(k.best.injected) == 0 {
+		s.fail(FailsWithoutFaults, k.best)
+		return err
+	}
+	f := s.fail(Failed, k.best)
+	f.Reproduced, f.IsShrunk, f.ReplayRuns = rate, true, runsFor(rate)
 	var saveErr error
 	f.File, saveErr = save(s.Dir, s.Name, k.plan(k.best.injected), f)
 	return errors.Join(err, saveErr)
 }
 
-// suspects returns the first of some points that fails alone, unless the blamed point has.
-func (s *search) suspects(ctx context.Context, k *shrinker, blamed Rate, points []*point) []*point {
-	if blamed.Failed > 0 || len(points) == 0 || ctx.Err() != nil {
-		return nil
+// measurePoint keeps a repeat that has failed, because its recording is shorter.
+func (k *shrinker) measurePoint(ctx context.Context) (Rate, error) {
+	rate, alone, err := k.measure(ctx, k.best.injected, k.Repeats)
+	if alone != nil && len(alone.injected) > 0 {
+		alone.point, k.best = k.best.point, alone
 	}
-	s.report(false, "trying the run's %s alone", count(len(points), "earlier point"))
-	var guilty []*point
+	return rate, err
+}
+
+// blameEarlier keeps the first of some points that fails alone, and reports whether one has.
+func (k *shrinker) blameEarlier(ctx context.Context, points []*point) bool {
+	if len(points) == 0 {
+		return false
+	}
+	k.report(false, "trying the run's %s alone", count(len(points), "earlier point"))
+	var guilty *run
 	do := func(ctx context.Context, i uint64) (*run, error) {
-		r, err := s.once(ctx, repeatTitle, k.plan(points[i].steps), Purpose{IsRepeat: true})
+		r, err := k.once(ctx, repeatTitle, k.plan(points[i].steps), Purpose{})
 		if r != nil {
 			r.point = points[i]
 		}
 		return r, err
 	}
-	_ = s.each(ctx, uint64(len(points)), do, func(r *run) bool { // the blamed point stays otherwise
+	_ = k.each(ctx, uint64(len(points)), do, func(r *run) bool { // the blame stays otherwise
 		if k.isAlike(r) && len(r.injected) > 0 {
-			guilty, k.best = []*point{r.point}, r
+			guilty = r
 		}
 		return guilty == nil
 	})
-	return slices.Clip(guilty)
+	k.best = cmp.Or(guilty, k.best)
+	return guilty != nil
 }

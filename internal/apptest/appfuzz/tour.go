@@ -55,7 +55,10 @@ func (t *tour) leave() {
 }
 
 // next leaves the current point, and reports whether another one follows.
-func (t *tour) next() bool {
+func (t *tour) next(hasExited bool) bool {
+	if p := t.current; hasExited && p != nil && p.opens == nil {
+		t.injector.reaction.activity = newActivity()
+	}
 	if t.leave(); t.mayTake() {
 		if p := t.queue.takeInRun(); p != nil {
 			t.visit(p)
@@ -69,9 +72,13 @@ func (t *tour) blame(r *run) {
 	r.injected, r.earlier = nil, t.passed
 	if p := t.current; p != nil {
 		hit := t.hit()
-		t.queue.finish(p, len(hit) == len(p.steps), nil)
 		if t.current = nil; len(hit) > 0 {
 			r.point, r.injected = p, hit
+		}
+		if len(hit) == 0 && len(t.passed) > 0 {
+			t.queue.putBack(p)
+		} else {
+			t.queue.finish(p, len(hit) == len(p.steps), nil)
 		}
 	}
 	if n := len(t.passed); r.point == nil && n > 0 {
@@ -86,8 +93,8 @@ type Faults struct {
 	Changes int
 	// IsArmed: a fault of a point or a regression file waits for its request.
 	IsArmed bool
-	// AwaitsHeartbeat: such a fault has hit a member or its coordinator, and no heartbeat has followed.
-	// A member works on until that heartbeat fails, or until its session expires.
+	// AwaitsHeartbeat: such a fault has hit a member or its coordinator, and no heartbeat has
+	// followed. A member works on until that heartbeat fails, or until its session expires.
 	AwaitsHeartbeat bool
 	// IsPrompt: no fault so far has left a client without a response, or a broker away for long.
 	IsPrompt bool
@@ -109,7 +116,9 @@ func (t Trial) Faults() Faults {
 	if t.tour != nil && t.tour.current != nil {
 		steps, f.Point = t.tour.current.steps, t.tour.current.String()
 	}
-	lasts := func(s Step) bool { return s.Own != MoveLeaders && (!s.isOfRequests() || s.Aimed.Count != 0) }
+	lasts := func(s Step) bool {
+		return s.Own != MoveLeaders && (!s.isOfRequests() || s.Aimed.Count != 0)
+	}
 	f.IsBrief = len(steps) > 0 && len(steps) <= 2 && !slices.ContainsFunc(steps, lasts) &&
 		slices.Contains(workAPIs, steps[0].API)
 	return f
@@ -119,8 +128,9 @@ func (t Trial) Faults() Faults {
 func (t Trial) IsSweep() bool { return t.tour != nil }
 
 // NextPoint says that the application has recovered from the current point, and arms another one.
-// It must be called on the simulation's loop.
-func (t Trial) NextPoint() bool { return t.tour != nil && t.tour.next() }
+// It must be called on the simulation's loop. The requests after an exit are those of any restart,
+// and so add no points.
+func (t Trial) NextPoint(hasExited bool) bool { return t.tour != nil && t.tour.next(hasExited) }
 
 // isSilent reports whether a client may have to wait for a timeout because of the fault.
 func (s Step) isSilent() bool {

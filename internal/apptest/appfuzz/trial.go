@@ -22,7 +22,8 @@ type Trial struct {
 	Purpose
 	Report    func(text string) // tells the user
 	SetStatus func(Status)
-	Habits    // that the runs without faults have shown
+	IsKnown   func(warning string) bool // the user has accepted it
+	Habits                              // that the runs without faults have shown
 
 	injector *injector
 	tour     *tour // nil outside a sweep
@@ -32,8 +33,7 @@ type Trial struct {
 type Purpose struct {
 	IsBaseline  bool // it has no faults, and the test has not passed yet
 	IsFirst     bool // of the search
-	IsRepeat    bool // another run has failed, and this one shrinks or measures that failure
-	IsShrinking bool // it is a repeat, and its failure is no result yet
+	IsShrinking bool // it repeats a failure, and its own is no result yet
 }
 
 // Attach has an Application begin the faults of instances. The test calls it before the cluster
@@ -44,6 +44,7 @@ func (t Trial) Attach(a Application) { t.injector.application = a }
 type Habits struct {
 	Commits       bool // its groups commit soon after its output
 	ReadsFromPast bool // a client fetches below the committed offsets
+	Stalls        bool // a record can wait for seconds, as in a batch
 }
 
 // Outcome is how one run ended.

@@ -49,17 +49,26 @@ func (r *Result) addWarnings(run *run) {
 	}
 }
 
-// acceptWarnings moves the warnings with a known text to the known failures.
+// acceptWarnings moves the application's warnings with a known text to the known failures.
 func (s *search) acceptWarnings() {
 	s.result.Warnings = slices.DeleteFunc(s.result.Warnings, func(w Warning) bool {
-		i := slices.IndexFunc(s.known, func(k knownCause) bool {
-			return k.text != "" && w.Where != nil && strings.Contains(w.Text, k.text)
-		})
-		if i >= 0 {
-			s.result.Known[s.known[i].file] += len(w.Where)
+		known := s.knownWith(w.Text)
+		if known == nil || w.Where == nil {
+			return false
 		}
-		return i >= 0
+		s.result.Known[known.file] += len(w.Where)
+		return true
 	})
+}
+
+// knownWith returns the known cause whose text a warning has, or nil.
+func (s *search) knownWith(warning string) *knownCause {
+	for i, k := range s.known {
+		if k.text != "" && strings.Contains(warning, k.text) {
+			return &s.known[i]
+		}
+	}
+	return nil
 }
 
 // warn adds a warning about the search itself.

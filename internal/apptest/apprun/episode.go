@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// pauseLimit is how long the input pauses for the records that a fault has delayed. It is far from
-	// the round timeouts of clients, so that none of those passes for the effect of the next record.
+	// pauseLimit is how long the input pauses for the records that a fault has delayed. It is far
+	// from the round timeouts of clients, so that none of those passes for the effect of the next
+	// record.
 	pauseLimit = 23 * time.Second
 	// wakeLimit is how soon after the next record such a record counts as woken by it.
 	wakeLimit = 2 * time.Second
@@ -18,25 +19,28 @@ const (
 	longRebalance = 10 * time.Second
 )
 
-// episode is the time from the application's first record, or from the begin of a point, until it has
-// caught up. It finds what deserves a warning after a fault that needs no timeout to end.
+// episode is the time from the application's first record, or from the begin of a point, until it
+// has caught up. It finds what deserves a warning after a fault that needs no timeout to end.
 type episode struct {
-	first  id  // of its records; 0 until the application has handled one
-	starts int // of all instances, at its begin
+	first         id  // of its records; 0 until the application has handled one
+	starts, exits int // of all instances, at its begin
 
 	stalled     time.Duration
 	rebalancing time.Duration // of any group, after the last fault
 	// sleepers had no result when the pause ended. sincePause counts from then.
 	sleepers   []*item
 	sincePause time.Duration
+	pausedFor  id // the records below this id; the application may have rejected them
 }
 
 func (p *pacer) beginEpisode() {
-	p.episode = episode{first: id(len(p.ledger.items) + 1), starts: p.supervisor.starts()}
+	p.episode = episode{
+		first: id(len(p.ledger.items) + 1), starts: p.supervisor.starts(), exits: p.warnings.exits,
+	}
 }
 
-// mayWaitForTimeout reports whether a correct application can be waiting for one: that of a request,
-// of a former member's session, or of an abandoned transaction.
+// mayWaitForTimeout reports whether a correct application can be waiting for one: that of a
+// request, of a former member's session, or of an abandoned transaction.
 func (p *pacer) mayWaitForTimeout() bool {
 	hasRestarted := p.supervisor.starts() > max(p.episode.starts, p.options.Instances)
 	return !p.IsPrompt || hasRestarted || p.episode.rebalancing >= longRebalance
@@ -55,12 +59,14 @@ func (p *pacer) unanswered() []*item {
 // pausesInput reports whether the probes must wait. They would wake a client that has forgotten a
 // record, and so hide that bug.
 func (p *pacer) pausesInput() bool {
-	if len(p.probed) > 0 || p.Begun == 0 || p.mayWaitForTimeout() {
+	e := &p.episode
+	if len(p.probed) > 0 || p.Begun == 0 || p.mayWaitForTimeout() || p.trial.Stalls {
 		return false
 	}
-	waiting, limit := p.unanswered(), min(pauseLimit, p.patience()/2)
+	waiting := slices.DeleteFunc(p.unanswered(), func(it *item) bool { return it.id < e.pausedFor })
+	limit := min(pauseLimit, p.patience()/2)
 	if len(waiting) > 0 && p.quiet >= limit {
-		p.episode.sleepers, p.episode.sincePause = waiting, 0
+		e.sleepers, e.sincePause, e.pausedFor = waiting, 0, p.calmFrom
 		return false
 	}
 	if len(waiting) > 0 {
@@ -92,7 +98,7 @@ func (p *pacer) endEpisode() {
 		p.warn(finding{"rejected", fmt.Sprintf("the application rejects %s%s after a fault that a "+
 			"retry would overcome", refused[0].id, andOthers(len(refused))), refused[0]}, "")
 	}
-	if stalled := p.episode.stalled; stalled >= slowRecovery {
+	if stalled := p.episode.stalled; stalled >= slowRecovery && !p.trial.Stalls {
 		p.warn(finding{"slow", fmt.Sprintf("the application stalls for %s after a fault that needs no "+
 			"timeout to end", stalled.Round(time.Second)), nil}, "")
 	}

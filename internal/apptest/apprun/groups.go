@@ -97,8 +97,8 @@ func (g *groups) latest(group string, p event.Partition) int64 {
 	return 0
 }
 
-// isPassed reports whether any group has committed after a record. Another group may have ended with
-// its instance.
+// isPassed reports whether any group has committed after a record. Another group may have ended
+// with its instance.
 func (g *groups) isPassed(it *item) bool {
 	p := it.places[0]
 	passes := func(group string) bool { return g.latest(group, p.Partition) > p.offset }

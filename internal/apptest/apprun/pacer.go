@@ -24,8 +24,8 @@ const (
 	// shortPatience is for a line that the application has acknowledged, for a group to notice an
 	// added partition, and for a new group's first commit.
 	shortPatience = 10 * time.Second
-	// reachLimit is how long the input flows for a fault that waits for its request. It outlasts two
-	// default intervals of heartbeats and of automatic commits.
+	// reachLimit is how long the input flows for a fault that waits for its request. It outlasts
+	// two default intervals of heartbeats and of automatic commits.
 	reachLimit = 12 * time.Second
 	// startAttempts is how often the application may exit, per instance, before its first record.
 	startAttempts = 3
@@ -76,7 +76,8 @@ func (p *pacer) untilCaughtUp(ctx context.Context) (*finding, error) {
 			return nil, err
 		}
 		found, err := p.judgeExits()
-		if found = cmp.Or(found, p.ledger.duplicated(), p.failedWarning()); found != nil || err != nil {
+		found = cmp.Or(found, p.ledger.duplicated(), p.failedWarning())
+		if found != nil || err != nil {
 			return found, err
 		}
 		if hasWritten := p.feed(); !hasWritten && !p.isDisturbed {
@@ -100,12 +101,15 @@ func (p *pacer) update() error {
 	if v.Changes != p.Changes {
 		p.faultAt = time.Now()
 	}
-	if p.armedFor += elapsed; v.isDisturbed || v.Changes != p.Changes || len(v.lanes) != len(p.lanes) {
+	p.armedFor += elapsed
+	if v.isDisturbed || v.Changes != p.Changes || len(v.lanes) != len(p.lanes) {
 		v.isDisturbed, p.armedFor = true, 0 // also a fault that has ended within one tick
 		p.waitFor("the end of a fault", 0, 0)
 	}
 	if p.view = v; !v.isDisturbed && v.IsArmed && p.armedFor < p.reach() {
-		p.isDisturbed, p.faultAt = true, time.Now()
+		if p.isDisturbed = true; p.progress > 0 {
+			p.faultAt = time.Now()
+		}
 		p.waitFor("the request of a fault", p.armedFor, p.reach())
 	}
 	if p.isDisturbed {
@@ -145,6 +149,10 @@ func (p *pacer) noteProgress() {
 
 func (p *pacer) pass(elapsed time.Duration) {
 	p.quiet += elapsed
+	if p.trial.IsBaseline && p.progress > 0 && p.quiet >= leastStall {
+		p.habits.Stalls = p.habits.Stalls || len(p.ledger.filter(p.ledger.isMissing)) > 0 ||
+			len(p.unanswered()) > 0
+	}
 	if p.commit.isWaiting {
 		p.commit.waited += elapsed
 	}

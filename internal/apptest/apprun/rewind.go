@@ -2,6 +2,8 @@ package apprun
 
 import (
 	"fmt"
+	"math"
+	"slices"
 	"sync/atomic"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -11,29 +13,38 @@ import (
 )
 
 // rewindWatch finds a consumer that fetches below its group's committed offset. The application
-// must start at the earliest offset, so a needless reset only repeats records here. With the default
-// auto.offset.reset it loses them. The watch belongs to the simulation's loop.
+// must start at the earliest offset, so a needless reset only repeats records here. With the
+// default auto.offset.reset it loses them. The watch belongs to the simulation's loop.
 type rewindWatch struct {
 	// floors are the committed offsets at the last moment at which no fault had an effect.
-	floors map[event.Partition]int64
+	floors map[groupPartition]int64
 	// isShared: several instances have run. One may then be behind, until it learns of a rebalance.
 	isShared bool
-	members  map[string]bool // the client ids that have fetched committed offsets
+	groups   map[string][]string // by client id, those whose offsets it has fetched
 
 	found atomic.Pointer[string]
 }
 
 func (w *rewindWatch) onRequest(l *simrun.Live, h errorreply.Header, frame []byte) {
-	if h.API == kmsg.OffsetFetch {
-		w.members[h.Client] = true
-	}
-	if h.API != kmsg.Fetch || len(w.floors) == 0 || !w.members[h.Client] {
+	if h.API != kmsg.OffsetFetch && (h.API != kmsg.Fetch || w.groups[h.Client] == nil) {
 		return
 	}
-	if req, ok := errorreply.ReadRequest(frame).(*kmsg.FetchRequest); ok {
+	switch req := errorreply.ReadRequest(frame).(type) {
+	case *kmsg.OffsetFetchRequest:
+		w.addGroup(h.Client, req.Group)
+		for _, g := range req.Groups {
+			w.addGroup(h.Client, g.Group)
+		}
+	case *kmsg.FetchRequest:
 		for _, t := range req.Topics {
 			w.onTopic(l, h.Client, &t)
 		}
+	}
+}
+
+func (w *rewindWatch) addGroup(client, group string) {
+	if group != "" && !slices.Contains(w.groups[client], group) {
+		w.groups[client] = append(w.groups[client], group)
 	}
 }
 
@@ -44,27 +55,25 @@ func (w *rewindWatch) onTopic(l *simrun.Live, client string, t *kmsg.FetchReques
 	}
 	for _, p := range t.Partitions {
 		at := place{event.Partition{Topic: name, Index: p.Partition}, p.FetchOffset}
-		if floor := w.floors[at.Partition]; at.offset < floor && (at.offset == 0 || !w.isShared) {
+		floor := int64(math.MaxInt64)
+		for _, group := range w.groups[client] { // consumers of several groups may share a client id
+			floor = min(floor, w.floors[groupPartition{group, at.Partition}])
+		}
+		if at.offset < floor && (at.offset == 0 || !w.isShared) {
 			text := fmt.Sprintf("client %q fetches %s, although its group has committed offset %d; "+
 				"if that is a reset, auto.offset.reset=latest loses records", client, at, floor)
 			w.found.Store(&text)
-			delete(w.floors, at.Partition)
+			delete(w.floors, groupPartition{w.groups[client][0], at.Partition})
 		}
 	}
 }
 
-// floors returns the least of the latest commits on each input partition.
-func (g *groups) floors(inputs []*topicReader) map[event.Partition]int64 {
-	all := map[event.Partition]int64{}
-	for _, t := range inputs {
-		readers := g.of(t.name)
-		for index := range t.next {
-			p := event.Partition{Topic: t.name, Index: int32(index)}
-			for i, group := range readers {
-				if latest := g.latest(group, p); i == 0 || latest < all[p] {
-					all[p] = latest
-				}
-			}
+// latestCommits returns each group's highest commit on the partitions of some topics.
+func (g *groups) latestCommits(topics []string) map[groupPartition]int64 {
+	all := map[groupPartition]int64{}
+	for key := range g.commits { // order: each alone
+		if slices.Contains(topics, key.Topic) {
+			all[key] = g.latest(key.group, key.Partition)
 		}
 	}
 	return all

@@ -59,7 +59,7 @@ func New(o *Options, t appfuzz.Trial) *Run {
 	r := &Run{options: o, trial: t, ledger: ledger{options: o, groups: newGroups(o.Groups)}}
 	r.supervisor.options, r.supervisor.journal = o, &r.journal
 	r.observer.HitObserver, r.observer.supervisor = t.Observer, &r.supervisor
-	r.observer.rewinds.members, r.observer.rewinds.isShared = map[string]bool{}, o.Instances > 1
+	r.observer.rewinds.groups, r.observer.rewinds.isShared = map[string][]string{}, o.Instances > 1
 	if t.IsFirst {
 		r.journal.console = &console{report: t.Report, seen: map[string]bool{}}
 	}
@@ -106,8 +106,11 @@ func (r *Run) Do(ctx context.Context, c *Cluster) (out appfuzz.Outcome, err erro
 		out.Exits = append(out.Exits, appfuzz.Exit{Instance: e.instance, Reason: e.details})
 	}
 	out.Records, out.Refused = len(r.ledger.inputs()), r.ledger.refused()
-	if out.Habits = r.habits; !r.options.WarningsFail {
-		out.Warnings = r.warnings.all
+	out.Habits, out.Warnings = r.habits, r.warnings.all
+	if r.options.WarningsFail { // the others are the failure
+		out.Warnings = slices.DeleteFunc(out.Warnings, func(w appfuzz.Warning) bool {
+			return !r.trial.IsKnown(w.Text)
+		})
 	}
 	if f := r.finding; f != nil && err == nil {
 		out.Failure, out.Symptom, out.Output, out.Reporter = f.reason, f.symptom,
@@ -170,6 +173,9 @@ func (r *Run) look() (v view, err error) {
 	if err != nil {
 		return v, err
 	}
+	if state.Wrong != "" {
+		r.warnings.unwellAt = time.Now()
+	}
 	for _, f := range state.Faults {
 		v.isDisturbed = v.isDisturbed || f.For > 0
 	}
@@ -178,7 +184,7 @@ func (r *Run) look() (v view, err error) {
 		r.journal.setClock(now)
 		r.began, v.Faults = now.Add(-l.Now()), r.trial.Faults()
 		if r.warnings.point = v.Point; v.Begun == 0 {
-			r.observer.rewinds.floors = r.ledger.groups.floors(r.inputs)
+			r.observer.rewinds.floors = r.ledger.groups.latestCommits(r.options.Inputs)
 		}
 		v.isDisturbed = r.supervisor.record(l) || v.isDisturbed
 		for _, t := range slices.Concat(r.inputs, r.outputs) {

@@ -44,8 +44,8 @@ func (p *pacer) awaitsHeartbeat() bool {
 
 func (p *pacer) nextPoint() (hasNext bool, err error) {
 	err = p.server.Do(func(*simrun.Live) error {
-		hasNext = p.trial.NextPoint()
-		p.observer.rewinds.floors = p.ledger.groups.floors(p.inputs)
+		hasNext = p.trial.NextPoint(p.warnings.exits > p.episode.exits)
+		p.observer.rewinds.floors = p.ledger.groups.latestCommits(p.options.Inputs)
 		p.warnings.point = p.trial.Faults().Point
 		return nil
 	})

@@ -2,6 +2,7 @@ package apprun
 
 import (
 	"slices"
+	"time"
 
 	"github.com/lockstep/lockstep/internal/apptest/appfuzz"
 )
@@ -12,7 +13,8 @@ type warnings struct {
 	first *finding
 	point string // of the sweep, while one is under way
 
-	exits, hangs int // of the supervisor, that the run has seen
+	exits, hangs int       // of the supervisor, that the run has seen
+	unwellAt     time.Time // when a broker was last down or behind
 }
 
 // warn takes a finding whose symptom is its kind. detail tells findings of one kind apart.
@@ -27,7 +29,7 @@ func (r *Run) warn(f finding, detail string) {
 		r.warnings.all = append(r.warnings.all, w)
 		r.journal.event("lockstep", "warns: "+f.reason, true)
 	}
-	if r.warnings.first == nil {
+	if r.warnings.first == nil && !r.trial.IsKnown(f.reason) {
 		r.warnings.first = &f
 	}
 }
@@ -40,14 +42,14 @@ func (r *Run) failedWarning() *finding {
 	return r.warnings.first
 }
 
-// noteWarnings takes what the supervisor and the observer have seen. A shutdown may take long while a
-// broker does not respond.
+// noteWarnings takes what the supervisor and the observer have seen. A shutdown may take long while
+// a broker does not respond.
 func (r *Run) noteWarnings(faults appfuzz.Faults, mayHang bool) {
 	w, exits, hangs := &r.warnings, r.supervisor.exitsSoFar(), r.supervisor.hangsSoFar()
 	for _, e := range exits[w.exits:] {
 		r.warn(finding{"exit", "an instance exits by itself with " + e.details, nil}, e.details)
 	}
-	if hangs > w.hangs && !mayHang {
+	if hangs > w.hangs && !mayHang && time.Since(w.unwellAt) > stopTimeout {
 		r.warn(finding{"needs-sigkill", "an instance needs SIGKILL: it still runs " +
 			stopTimeout.String() + " after SIGTERM, although all brokers respond", nil}, "")
 	}

@@ -177,7 +177,7 @@ func tasks(all []kmsg.TaskIDs) string {
 
 // onAssigned reports a member's assignment when it changes.
 func (b *builder) onAssigned(c *call, m member, assignment string) {
-	if b.groups.assignments[m] == assignment {
+	if old, isKnown := b.groups.assignments[m]; isKnown && old == assignment {
 		return
 	}
 	b.groups.assignments[m] = assignment
