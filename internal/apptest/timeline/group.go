@@ -177,7 +177,9 @@ func tasks(all []kmsg.TaskIDs) string {
 
 // onAssigned reports a member's assignment when it changes.
 func (b *builder) onAssigned(c *call, m member, assignment string) {
-	if old, isKnown := b.groups.assignments[m]; isKnown && old == assignment {
+	// A member of the newer protocols usually begins without partitions.
+	old, isKnown := b.groups.assignments[m]
+	if old == assignment && (isKnown || c.Key != kmsg.SyncGroup.Int16()) {
 		return
 	}
 	b.groups.assignments[m] = assignment
