@@ -70,7 +70,7 @@ test-more: vet cost-test bench-test interop-test fuzz-short determinism mutants-
 vet: ## gofmt, and go vet in all modules
 	@files=$$(find . \( -name node_modules -o -name target -o -name dist \) -prune -o -name '*.go' \
 		-exec gofmt -l {} +) && test -z "$$files" || { echo "not formatted: $$files"; exit 1; }
-	for module in . bench interop; do $(GO) -C $$module vet -tags memory ./... || exit; done
+	for module in . bench interop interop/scoreboard/swept; do $(GO) -C $$module vet -tags memory ./... || exit; done
 
 .PHONY: cost-test
 cost-test: ## every API has a bounded cost, in a core that counts its steps

@@ -114,6 +114,7 @@ func (r *Summary) Page() string {
 	}
 	b.WriteString(pageConfirmed)
 	b.WriteString(pageMethod)
+	b.WriteString(sweepSection(r.Sweeps))
 	return b.String()
 }
 
@@ -122,6 +123,7 @@ const pageHead = `# Clients in an outage
 Client libraries of several languages face the same outages here: brokers are killed, frozen or cut off, lose their power, or have a
 slow or full disk, one to three of these at a time. Meanwhile a program produces numbered records and consumes them
 in a consumer group. When the cluster has recovered, the brokers' logs show the outcome for each record.
+[The sweep](#the-sweep) at the end tries single faults of requests instead.
 
 ` + "`make scoreboard`" + ` writes this page from [its record](records/clients.json); do not edit it.
 The tables are of %s.

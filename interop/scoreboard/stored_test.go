@@ -2,6 +2,7 @@ package scoreboard
 
 import (
 	"flag"
+	"strings"
 	"testing"
 
 	"github.com/lockstep/lockstep/internal/testkit/recorded"
@@ -19,5 +20,20 @@ func TestPageMatchesItsRecord(t *testing.T) {
 	}
 	if err := recorded.CheckPage("../../docs/clients.md", r.Page(), *update); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestPageExplainsEachFailureOfTheSweep(t *testing.T) {
+	var sweeps []Sweep
+	if err := recorded.Read("../../docs/records/client-sweep.json", &sweeps); err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range sweeps {
+		for _, f := range s.Failures {
+			if !strings.Contains(pageSweep, "\n### "+f.KnownBug.Name+"\n") {
+				t.Errorf("%s %s: %q needs an entry in librarybugs.json and a heading in sweep.txt",
+					s.Client, s.Role, f.Point)
+			}
+		}
 	}
 }

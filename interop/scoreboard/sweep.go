@@ -2,6 +2,7 @@ package scoreboard
 
 import (
 	"cmp"
+	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
@@ -41,6 +42,18 @@ func WithSweep(all []Sweep, s Sweep) []Sweep {
 	all = append(slices.DeleteFunc(all, func(old Sweep) bool { return order(old, s) == 0 }), s)
 	slices.SortFunc(all, order)
 	return all
+}
+
+//go:embed sweep.txt
+var pageSweep string
+
+// sweepSection is the part of the page with the sweeps and their findings.
+func sweepSection(all []Sweep) string {
+	var rows strings.Builder
+	for _, s := range all {
+		fmt.Fprintln(&rows, s)
+	}
+	return fmt.Sprintf(pageSweep, &rows)
 }
 
 // String is the sweep's row on the page.
