@@ -36,6 +36,9 @@ func consumeUntilError(ctx context.Context, client *kgo.Client, bug string) {
 			client.SetOffsets(map[string]map[int32]kgo.EpochOffset{"in": {0: start, 1: start, 2: start}})
 		}
 	}
+	if hasFailed && bug == "crashes" {
+		panic("the client is closed twice")
+	}
 	if hasFailed && bug == "hangs" {
 		time.Sleep(time.Hour)
 	}
@@ -71,7 +74,9 @@ func expectWarning(t *testing.T, r appfuzz.Result, kind string) {
 
 func TestConsumerThatMisbehavesAfterAnErrorGetsNoPlainPass(t *testing.T) {
 	const flags = "--input in --output - --stuck-after 4s"
-	for bug, kind := range map[string]string{"exits": "exit", "rewinds": "rewind", "hangs": "needs-sigkill"} {
+	for bug, kind := range map[string]string{
+		"exits": "exit", "rewinds": "rewind", "hangs": "needs-sigkill", "crashes": "crash",
+	} {
 		expectWarning(t, replayApp(t, exitOK, "after-error-"+bug, flags, failedCommit), kind)
 	}
 	if r := replayApp(t, exitOK, "after-error-goes-on", flags, failedCommit); r.Warnings != nil || r.Replayed != 1 {

@@ -20,13 +20,17 @@ type tour struct {
 	passed  []*point // whose faults have hit, and after which the application has recovered
 }
 
+// lead is the number of requests from the begin of a point's input to its fault, for Produce and
+// Fetch.
+const lead = 3
+
 // visit arms the steps of a point.
 func (t *tour) visit(p *point) {
 	in, steps := t.injector, slices.Clone(p.steps)
 	if first := &steps[0]; len(in.plan) > 0 {
 		first.Number = in.activity.counts[first.Source] + 1
 		if first.API == kmsg.Produce || first.API == kmsg.Fetch {
-			first.Number += 2 // the input flows again by then
+			first.Number += lead - 1
 		}
 	}
 	t.current, t.from = p, len(in.plan)
@@ -93,6 +97,8 @@ type Faults struct {
 	Changes int
 	// IsArmed: a fault of a point or a regression file waits for its request.
 	IsArmed bool
+	// IsNearProduce: such a fault is due at one of the next Produce requests.
+	IsNearProduce bool
 	// AwaitsHeartbeat: such a fault has hit a member or its coordinator, and no heartbeat has
 	// followed. A member works on until that heartbeat fails, or until its session expires.
 	AwaitsHeartbeat bool
@@ -112,6 +118,9 @@ func (t Trial) Faults() Faults {
 		AwaitsHeartbeat: in.isAwaited && in.heartbeatOf != nil,
 		IsPrompt:        !slices.ContainsFunc(in.injected, Step.isSilent),
 	}
+	f.IsNearProduce = in.isAwaited && slices.ContainsFunc(in.pending, func(s Step) bool {
+		return s.API == kmsg.Produce && !s.IsSequel && in.activity.counts[s.Source]+lead >= s.Number
+	})
 	steps := in.plan
 	if t.tour != nil && t.tour.current != nil {
 		steps, f.Point = t.tour.current.steps, t.tour.current.String()

@@ -25,6 +25,7 @@ type episode struct {
 	first         id  // of its records; 0 until the application has handled one
 	starts, exits int // of all instances, at its begin
 
+	clumps      int // of the input
 	stalled     time.Duration
 	rebalancing time.Duration // of any group, after the last fault
 	// sleepers had no result when the pause ended. sincePause counts from then.
@@ -94,7 +95,9 @@ func (p *pacer) endEpisode() {
 	if p.Begun == 0 || p.mayWaitForTimeout() {
 		return
 	}
-	if refused := p.unanswered(); p.IsBrief && !p.options.readsTopic() && len(refused) > 0 {
+	// The last probes may still be on their way.
+	refused := slices.DeleteFunc(p.unanswered(), func(it *item) bool { return it.id >= p.calmFrom })
+	if p.IsBrief && !p.options.readsTopic() && len(refused) > 0 && !p.trial.Stalls {
 		p.warn(finding{"rejected", fmt.Sprintf("the application rejects %s%s after a fault that a "+
 			"retry would overcome", refused[0].id, andOthers(len(refused))), refused[0]}, "")
 	}

@@ -27,6 +27,8 @@ const (
 	// reachLimit is how long the input flows for a fault that waits for its request. It outlasts
 	// two default intervals of heartbeats and of automatic commits.
 	reachLimit = 12 * time.Second
+	// Just before a fault of a Produce the input comes in clumps, so that batches wait behind it.
+	clump, mostClumps = 12, 4
 	// startAttempts is how often the application may exit, per instance, before its first record.
 	startAttempts = 3
 	// A burst has burstPerPartition records for each output partition. A sticky partitioner sends
@@ -209,6 +211,13 @@ func (p *pacer) portHint() string {
 func (p *pacer) feed() bool {
 	switch rest := p.options.Records - p.steady; {
 	case p.lanes == nil:
+	case p.IsNearProduce && p.progress > 0 && p.episode.clumps < mostClumps:
+		p.episode.clumps++
+		for range clump {
+			p.write(nil)
+		}
+		p.resetCalm()
+		return true
 	case rest > 0 && p.progress > 0:
 		for range min(rest, (p.options.Records-1)/int(feedTime/tick)+1) {
 			p.write(nil)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -139,6 +140,15 @@ func (p *process) hasEnded() bool { return p.lifetime.Err() != nil }
 func isNotRunnable(status string) bool {
 	return status == "exit status 126" || status == "exit status 127"
 }
+
+// fatalEnd matches the status of a process that the system has ended for an error, and what the
+// runtimes of Go and Java print then.
+var fatalEnd = regexp.MustCompile(`(?m)^signal: (segmentation fault|aborted|bus error)|` +
+	`^exit status (134|135|139)$|^panic: .*|^fatal error: .*|^# +SIG(SEGV|BUS)`)
+
+// crash describes the end of a process if that was a crash. An exit code alone is none: a shutdown
+// may well fail while a broker is down.
+func (p *process) crash() string { return fatalEnd.FindString(p.status() + "\n" + p.stderr.String()) }
 
 // status describes how an ended process has exited.
 func (p *process) status() string {

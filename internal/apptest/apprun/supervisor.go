@@ -29,6 +29,7 @@ type supervisor struct {
 	instances []*instance // by number, from 1
 	exits     []exit      // that no signal caused
 	faults    int         // so far
+	crashes   []string    // of processes after SIGTERM
 	hangs     int         // processes that needed SIGKILL after SIGTERM
 	missed    int         // faults whose signal would not have reached the sender
 	// ended are the ends of faults that the recording does not have yet.
@@ -184,6 +185,9 @@ func (s *supervisor) onEnded(in *instance, now time.Time) {
 			state = "retired"
 		}
 		s.enter(in, state, "has ended", false) // the status would be that of the shell
+		if cause := p.crash(); cause != "" && p.isStopping.Load() {
+			s.crashes = append(s.crashes, cause)
+		}
 		in.startAt = now.Add(in.downFor)
 	} else {
 		if now.Sub(in.startedAt) > stopTimeout {
@@ -261,10 +265,10 @@ func (s *supervisor) starts() (n int) {
 	return n
 }
 
-func (s *supervisor) hangsSoFar() int {
+func (s *supervisor) badShutdowns() (hangs int, crashes []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.hangs
+	return s.hangs, slices.Clip(s.crashes)
 }
 
 func (s *supervisor) missedSoFar() int {

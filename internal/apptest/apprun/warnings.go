@@ -13,8 +13,8 @@ type warnings struct {
 	first *finding
 	point string // of the sweep, while one is under way
 
-	exits, hangs int       // of the supervisor, that the run has seen
-	unwellAt     time.Time // when a broker was last down or behind
+	exits, hangs, crashes int       // of the supervisor, that the run has seen
+	unwellAt              time.Time // when a broker was last down or behind
 }
 
 // warn takes a finding whose symptom is its kind. detail tells findings of one kind apart.
@@ -45,7 +45,11 @@ func (r *Run) failedWarning() *finding {
 // noteWarnings takes what the supervisor and the observer have seen. A shutdown may take long while
 // a broker does not respond.
 func (r *Run) noteWarnings(faults appfuzz.Faults, mayHang bool) {
-	w, exits, hangs := &r.warnings, r.supervisor.exitsSoFar(), r.supervisor.hangsSoFar()
+	w, exits := &r.warnings, r.supervisor.exitsSoFar()
+	hangs, crashes := r.supervisor.badShutdowns()
+	for _, cause := range crashes[w.crashes:] {
+		r.warn(finding{"crash", "an instance crashes after SIGTERM with " + cause, nil}, cause)
+	}
 	for _, e := range exits[w.exits:] {
 		r.warn(finding{"exit", "an instance exits by itself with " + e.details, nil}, e.details)
 	}
@@ -53,7 +57,7 @@ func (r *Run) noteWarnings(faults appfuzz.Faults, mayHang bool) {
 		r.warn(finding{"needs-sigkill", "an instance needs SIGKILL: it still runs " +
 			stopTimeout.String() + " after SIGTERM, although all brokers respond", nil}, "")
 	}
-	w.exits, w.hangs = len(exits), hangs
+	w.exits, w.hangs, w.crashes = len(exits), hangs, len(crashes)
 	switch text := r.observer.rewinds.found.Swap(nil); {
 	case text == nil || r.trial.ReadsFromPast:
 	case faults.Begun == 0:
