@@ -14,9 +14,9 @@ import (
 
 // causes match the line of a report's timeline that shows each bug.
 var causes = map[Bug]string{
-	// A shop that is cut off from its start sends no request, so the timeline has only the fault.
+	// A shop that fails at its start sends no Produce, so the timeline has only the fault.
 	IgnoredProduceError: `shop +gets (no write acknowledged|.* does not retry: not in the log)|` +
-		`fault: isolate clients`,
+		`fault: isolate clients|fault: lose-\w+ (InitProducerID|ApiVersions) from shop`,
 	NoIdempotence: `shop +sends .* without idempotence: the log has duplicates`,
 	AcksOne:       `shop +produces .* with acks=1, acknowledged by n\d and lost later`,
 	// The commit is followed by a failed write or an abort, or its own response is lost.
