@@ -142,9 +142,10 @@ func (r *Result) String() string {
 	if r.Failure == nil {
 		return b.String() + r.lastLine()
 	}
-	r.Failure.write(&b)
-	for i, f := range r.Further {
-		fmt.Fprintf(&b, "\nFailure %d of %d: ", i+2, len(r.Further)+1)
+	for i, f := range r.Failures() {
+		if len(r.Further) > 0 {
+			fmt.Fprintf(&b, "\nFailure %d of %d: ", i+1, len(r.Further)+1)
+		}
 		f.write(&b)
 	}
 	return b.String()
@@ -159,8 +160,8 @@ func (r *Result) writeCounts(b *strings.Builder) {
 		fmt.Fprintf(b, "faults: %s\n", strings.Join(kinds, ", "))
 	}
 	if r.Refused > 0 && r.Failure == nil {
-		fmt.Fprintf(b, "rejected: no instance acknowledged %d of %s\n", r.Refused,
-			count(r.Records, "record"))
+		fmt.Fprintf(b, "no instance acknowledged %d of %s, which is allowed during faults\n",
+			r.Refused, count(r.Records, "record"))
 	}
 }
 

@@ -33,6 +33,14 @@ func (r *run) name() string {
 
 func (r *run) failed() bool { return r.Failure != "" }
 
+// summary says why a run has failed.
+func (r *run) summary() string {
+	if r.bug != nil {
+		return "this looks like the known bug " + r.bug.Name
+	}
+	return r.Failure
+}
+
 // runner does the run with a number. It returns nil, nil if no run is left.
 type runner func(ctx context.Context, i uint64) (*run, error)
 

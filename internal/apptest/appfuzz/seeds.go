@@ -1,7 +1,6 @@
 package appfuzz
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -123,8 +122,7 @@ func (s *search) accepts(r *run) bool {
 	i := slices.IndexFunc(s.known, func(k knownCause) bool { return k.explains(r) })
 	if i >= 0 {
 		s.result.Known[s.known[i].file]++
-		s.report(false, "%s failed as known from %s: %s", r.name(),
-			cmp.Or(s.known[i].text, s.known[i].file), r.Failure)
+		s.report(false, "%s failed as known from %s: %s", r.name(), s.known[i].file, r.summary())
 	}
 	return i >= 0
 }

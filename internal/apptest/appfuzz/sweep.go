@@ -29,7 +29,7 @@ func (s *search) sweep(ctx context.Context, usual *activity, p profile) error {
 			s.spared = append(s.spared, r.injected[max(len(r.injected)-1, 0):]...)
 		}
 		if !isAccepted {
-			s.report(false, "%s failed: %s", r.name(), r.Failure)
+			s.report(false, "%s failed: %s", r.name(), r.summary())
 			failed = append(failed, r)
 		}
 		return s.KeepGoing || isAccepted || r.bug != nil

@@ -33,7 +33,7 @@ func (p *pacer) awaitCommits() (isOver bool, _ *finding) {
 	w.isWaiting = len(waiting) > 0
 	p.habits.Commits = !w.isWaiting
 	switch patience := p.patience(); {
-	case !w.isWaiting, isLearning && w.waited >= min(shortPatience, patience):
+	case !w.isWaiting, isLearning && w.waited >= p.withinTimeout(min(shortPatience, patience)):
 		return true, nil
 	case w.waited >= patience:
 		return true, &finding{"uncommitted", fmt.Sprintf("the application has stopped committing: no "+

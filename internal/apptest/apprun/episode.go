@@ -65,7 +65,7 @@ func (p *pacer) pausesInput() bool {
 		return false
 	}
 	waiting := slices.DeleteFunc(p.unanswered(), func(it *item) bool { return it.id < e.pausedFor })
-	limit := min(pauseLimit, p.patience()/2)
+	limit := p.pause()
 	if len(waiting) > 0 && p.quiet >= limit {
 		e.sleepers, e.sincePause, e.pausedFor = waiting, 0, p.calmFrom
 		return false
@@ -76,6 +76,8 @@ func (p *pacer) pausesInput() bool {
 	return len(waiting) > 0
 }
 
+func (p *pacer) pause() time.Duration { return p.withinTimeout(min(pauseLimit, p.patience()/2)) }
+
 // watchSleepers runs once a tick.
 func (p *pacer) watchSleepers(elapsed time.Duration) {
 	e := &p.episode
@@ -85,7 +87,7 @@ func (p *pacer) watchSleepers(elapsed time.Duration) {
 	if i := slices.IndexFunc(e.sleepers, p.ledger.isHandled); i >= 0 {
 		p.warn(finding{"unanswered", fmt.Sprintf("%s stays unanswered while the input pauses for %s, "+
 			"and the application handles it only when the next record comes", e.sleepers[i].id,
-			min(pauseLimit, p.patience()/2)), e.sleepers[i]}, "")
+			p.pause()), e.sleepers[i]}, "")
 		e.sleepers = nil
 	}
 }

@@ -129,9 +129,14 @@ func (p *pacer) update() error {
 // reach leaves the application time to start.
 func (p *pacer) reach() time.Duration {
 	if p.progress == 0 {
-		return p.patience()
+		return p.withinTimeout(p.patience())
 	}
-	return reachLimit
+	return p.withinTimeout(reachLimit)
+}
+
+// withinTimeout shortens a wait that is the run's own choice, and no fault of the application.
+func (p *pacer) withinTimeout(d time.Duration) time.Duration {
+	return min(d, cmp.Or(p.options.Timeout/8, d))
 }
 
 func (p *pacer) noteProgress() {
