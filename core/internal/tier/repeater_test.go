@@ -7,8 +7,8 @@ import (
 
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/replica"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 

@@ -130,7 +130,9 @@ func (s *supervisor) killHanging(in *instance, now time.Time) {
 	if in.killAt = in.stoppedAt.Add(min(stopTimeout+starved, longest)); in.killAt.After(now) {
 		return
 	}
-	in.killAt = time.Time{}
+	if in.killAt = (time.Time{}); !in.process.HasMembers() {
+		return // it has ended, and the search for its descendants takes long on a busy machine
+	}
 	in.process.kill()
 	s.hangs++
 	s.journal.event(in.name(), "gets SIGKILL: it still runs "+stopTimeout.String()+" after SIGTERM",
