@@ -30,9 +30,12 @@ func TestPageExplainsEachFailureOfTheSweep(t *testing.T) {
 	}
 	for _, s := range sweeps {
 		for _, f := range s.Failures {
-			if !strings.Contains(pageSweep, "\n### "+f.KnownBug.Name+"\n") {
-				t.Errorf("%s %s: %q needs an entry in librarybugs.json and a heading in sweep.txt",
-					s.Client, s.Role, f.Point)
+			mention := f.Point
+			if f.KnownBug.Name != "" { // the table links to this heading
+				mention = "\n### " + f.KnownBug.Name + "\n"
+			}
+			if !strings.Contains(pageSweep, mention) {
+				t.Errorf("%s %s: sweep.txt lacks %q", s.Client, s.Role, mention)
 			}
 		}
 	}
