@@ -25,6 +25,7 @@ type episode struct {
 	first         id  // of its records; 0 until the application has handled one
 	starts, exits int // of all instances, at its begin
 
+	clumps      int // of the input
 	stalled     time.Duration
 	rebalancing time.Duration // of any group, after the last fault
 	// sleepers had no result when the pause ended. sincePause counts from then.
@@ -64,7 +65,7 @@ func (p *pacer) pausesInput() bool {
 		return false
 	}
 	waiting := slices.DeleteFunc(p.unanswered(), func(it *item) bool { return it.id < e.pausedFor })
-	limit := min(pauseLimit, p.patience()/2)
+	limit := p.pause()
 	if len(waiting) > 0 && p.quiet >= limit {
 		e.sleepers, e.sincePause, e.pausedFor = waiting, 0, p.calmFrom
 		return false
@@ -75,6 +76,8 @@ func (p *pacer) pausesInput() bool {
 	return len(waiting) > 0
 }
 
+func (p *pacer) pause() time.Duration { return p.withinTimeout(min(pauseLimit, p.patience()/2)) }
+
 // watchSleepers runs once a tick.
 func (p *pacer) watchSleepers(elapsed time.Duration) {
 	e := &p.episode
@@ -84,7 +87,7 @@ func (p *pacer) watchSleepers(elapsed time.Duration) {
 	if i := slices.IndexFunc(e.sleepers, p.ledger.isHandled); i >= 0 {
 		p.warn(finding{"unanswered", fmt.Sprintf("%s stays unanswered while the input pauses for %s, "+
 			"and the application handles it only when the next record comes", e.sleepers[i].id,
-			min(pauseLimit, p.patience()/2)), e.sleepers[i]}, "")
+			p.pause()), e.sleepers[i]}, "")
 		e.sleepers = nil
 	}
 }
@@ -94,7 +97,9 @@ func (p *pacer) endEpisode() {
 	if p.Begun == 0 || p.mayWaitForTimeout() {
 		return
 	}
-	if refused := p.unanswered(); p.IsBrief && !p.options.readsTopic() && len(refused) > 0 {
+	// The last probes may still be on their way.
+	refused := slices.DeleteFunc(p.unanswered(), func(it *item) bool { return it.id >= p.calmFrom })
+	if p.IsBrief && !p.options.readsTopic() && len(refused) > 0 && !p.trial.Stalls {
 		p.warn(finding{"rejected", fmt.Sprintf("the application rejects %s%s after a fault that a "+
 			"retry would overcome", refused[0].id, andOthers(len(refused))), refused[0]}, "")
 	}
