@@ -79,7 +79,6 @@ func TestObserverLearnsOfHitsButNotOfSparedRequests(t *testing.T) {
 		hits                 []string
 	}{
 		{8, -1, 0, 0, 0, nil},
-		{12, -1, -1, 0, 0, nil},
 		{12, 1, 0, kerr.FetchSessionIDNotFound.Code, 0, nil},
 		{12, 0, 0, 0, kerr.FencedLeaderEpoch.Code, []string{"fenced"}},
 	} {

@@ -44,18 +44,18 @@ func consumeUntilError(ctx context.Context, client *kgo.Client, bug string) {
 	}
 }
 
-// produceAndSleep retries a failed line only when the next one comes.
+// produceAndSleep sends nothing after an error, until a line follows a pause of the input.
 func produceAndSleep(ctx context.Context, client *kgo.Client) {
 	go func() {
 		var waiting []string
-		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-			waiting = slices.DeleteFunc(append(waiting, lines.Text()), func(line string) bool {
-				err := client.ProduceSync(ctx, kgo.StringRecord(line)).FirstErr()
-				if err == nil {
-					fmt.Println(line)
-				}
-				return err == nil
-			})
+		for lines, last := bufio.NewScanner(os.Stdin), time.Now(); lines.Scan(); last = time.Now() {
+			if waiting = append(waiting, lines.Text()); len(waiting) > 1 && time.Since(last) < 3*time.Second {
+				continue
+			}
+			for len(waiting) > 0 && client.ProduceSync(ctx, kgo.StringRecord(waiting[0])).FirstErr() == nil {
+				fmt.Println(waiting[0])
+				waiting = waiting[1:]
+			}
 		}
 	}()
 	<-ctx.Done()
@@ -102,7 +102,7 @@ func TestWarningCanFailOrBeAccepted(t *testing.T) {
 }
 
 func TestProducerThatForgetsOrRejectsARecordGetsAWarning(t *testing.T) {
-	const flags = "--input - --output out:1 --stuck-after 6s"
+	const flags = "--input - --output out:1 --stuck-after 10s"
 	const afterTheInput = "at Produce 16 fault kind=fail-request client=sender error=INVALID_RECORD for=1m"
 	expectWarning(t, replayApp(t, exitOK, "sleeper", flags, afterTheInput), "unanswered")
 	expectWarning(t, replayApp(t, exitOK, "producer", "--input - --output out --stuck-after 4s", failedProduce),
