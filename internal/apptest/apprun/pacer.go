@@ -122,7 +122,7 @@ func (p *pacer) update() error {
 	}
 	p.noteProgress()
 	p.pass(elapsed)
-	p.noteWarnings(p.Faults, !p.IsPrompt)
+	p.noteWarnings(!p.IsPrompt)
 	return p.supervisor.tend()
 }
 

@@ -22,7 +22,33 @@ type rewindWatch struct {
 	isShared bool
 	groups   map[string][]string // by client id, those whose offsets it has fetched
 
-	found atomic.Pointer[string]
+	found atomic.Pointer[rewind]
+}
+
+// rewind is a fetch below a committed offset.
+type rewind struct {
+	text     string
+	at       place
+	isShared bool
+	outputs  int // of the record at that place, before the fetch
+}
+
+// isConfirmed reports whether the fetch has had an effect. One of several instances may still fetch
+// a partition that it has lost, and drop the records. So its output must show them.
+func (w *rewind) isConfirmed(l *ledger) bool {
+	return !w.isShared || l.options.Outputs == nil || l.outputsOf(w.at) > w.outputs
+}
+
+// outputsOf counts the outputs of the input record at a place, also the aborted ones.
+func (l *ledger) outputsOf(at place) (n int) {
+	for _, it := range l.filter(func(it *item) bool { return slices.Contains(it.places, at) }) {
+		for _, out := range l.outputs {
+			if slices.Contains(out.ids, it.id) {
+				n++
+			}
+		}
+	}
+	return n
 }
 
 func (w *rewindWatch) onRequest(l *simrun.Live, h errorreply.Header, frame []byte) {
@@ -62,7 +88,7 @@ func (w *rewindWatch) onTopic(l *simrun.Live, client string, t *kmsg.FetchReques
 		if at.offset < floor && (at.offset == 0 || !w.isShared) {
 			text := fmt.Sprintf("client %q fetches %s, although its group has committed offset %d; "+
 				"if that is a reset, auto.offset.reset=latest loses records", client, at, floor)
-			w.found.Store(&text)
+			w.found.Store(&rewind{text: text, at: at, isShared: w.isShared})
 			delete(w.floors, groupPartition{w.groups[client][0], at.Partition})
 		}
 	}

@@ -183,6 +183,7 @@ func (r *Run) look() (v view, err error) {
 		now := l.Cluster().World.Now()
 		r.journal.setClock(now)
 		r.began, v.Faults = now.Add(-l.Now()), r.trial.Faults()
+		r.takeRewind(v.Faults)
 		if r.warnings.point = v.Point; v.Begun == 0 {
 			r.observer.rewinds.floors = r.ledger.groups.latestCommits(r.options.Inputs)
 		}
@@ -284,8 +285,8 @@ func (r *Run) settle(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	v, err := r.look()
-	r.noteWarnings(v.Faults, false)
+	_, err = r.look()
+	r.noteWarnings(false)
 	return err
 }
 

@@ -9,9 +9,10 @@ import (
 
 // warnings are the findings of a run that fail it only with Options.WarningsFail.
 type warnings struct {
-	all   []appfuzz.Warning
-	first *finding
-	point string // of the sweep, while one is under way
+	all    []appfuzz.Warning
+	first  *finding
+	rewind *rewind // that is not confirmed yet
+	point  string  // of the sweep, while one is under way
 
 	exits, hangs, crashes int       // of the supervisor, that the run has seen
 	unwellAt              time.Time // when a broker was last down or behind
@@ -44,7 +45,7 @@ func (r *Run) failedWarning() *finding {
 
 // noteWarnings takes what the supervisor and the observer have seen. A shutdown may take long while
 // a broker does not respond.
-func (r *Run) noteWarnings(faults appfuzz.Faults, mayHang bool) {
+func (r *Run) noteWarnings(mayHang bool) {
 	w, exits := &r.warnings, r.supervisor.exitsSoFar()
 	hangs, crashes := r.supervisor.badShutdowns()
 	for _, cause := range crashes[w.crashes:] {
@@ -58,11 +59,19 @@ func (r *Run) noteWarnings(faults appfuzz.Faults, mayHang bool) {
 			stopTimeout.String() + " after SIGTERM, although all brokers respond", nil}, "")
 	}
 	w.exits, w.hangs, w.crashes = len(exits), hangs, len(crashes)
-	switch text := r.observer.rewinds.found.Swap(nil); {
-	case text == nil || r.trial.ReadsFromPast:
+	if w.rewind != nil && w.rewind.isConfirmed(&r.ledger) {
+		r.warn(finding{"rewind", w.rewind.text, nil}, "")
+		w.rewind = nil
+	}
+}
+
+// takeRewind runs on the simulation's loop, before the ledger has the outputs after the fetch.
+func (r *Run) takeRewind(faults appfuzz.Faults) {
+	switch found := r.observer.rewinds.found.Swap(nil); {
+	case found == nil || r.trial.ReadsFromPast:
 	case faults.Begun == 0:
 		r.habits.ReadsFromPast = true
 	default:
-		r.warn(finding{"rewind", *text, nil}, "")
+		found.outputs, r.warnings.rewind = r.ledger.outputsOf(found.at), found
 	}
 }
