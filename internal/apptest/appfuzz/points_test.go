@@ -111,19 +111,6 @@ func TestStatusNamesTheLongestWait(t *testing.T) {
 	}
 }
 
-func TestOnlyAClientThatSendsLeaderEpochsGetsTheirErrors(t *testing.T) {
-	fetch := func(epoch int32) kmsg.Request {
-		partitions := []kmsg.FetchRequestTopicPartition{{CurrentLeaderEpoch: epoch}}
-		return &kmsg.FetchRequest{Version: 10, Topics: []kmsg.FetchRequestTopic{{Partitions: partitions}}}
-	}
-	has := func(requests ...kmsg.Request) bool {
-		return slices.Contains(errorsFor(kmsg.Fetch, requests), transient.Error{Name: "FENCED_LEADER_EPOCH"})
-	}
-	if has(fetch(-1)) || !has(fetch(-1), fetch(0)) {
-		t.Errorf("without epochs: %t; with some: %t", has(fetch(-1)), has(fetch(-1), fetch(0)))
-	}
-}
-
 func TestAnAcceptedWarningAcceptsNoFailureOfItsRun(t *testing.T) {
 	known := cause{text: "the commit has failed"}
 	r := &run{Outcome: Outcome{Failure: "id-000001 is lost", Output: "panic: the commit has failed"}}

@@ -44,7 +44,7 @@ func errorsFor(api kmsg.Key, requests []kmsg.Request) []transient.Error {
 	return slices.DeleteFunc(slices.Clone(transient.Of(api)), func(e transient.Error) bool {
 		code, _ := errorreply.ParseError(e.Name) // a test checks the table's names
 		fits := func(r kmsg.Request) bool {
-			return transient.Concerns(r, e) && errorreply.New(r, code.Code) != nil
+			return transient.Fits(r, e.Name, e.IsApplied) && errorreply.New(r, code.Code) != nil
 		}
 		return !slices.ContainsFunc(requests, fits)
 	})

@@ -50,32 +50,6 @@ func hasUnprotectedFirstBatch(req kmsg.Request) bool {
 	return false
 }
 
-// hasLeaderEpochs reports whether each partition has a leader epoch for the broker to check.
-func hasLeaderEpochs(req kmsg.Request) bool {
-	var epochs []int32
-	switch r := req.(type) {
-	case *kmsg.FetchRequest:
-		for _, t := range r.Topics {
-			for _, p := range t.Partitions {
-				epochs = append(epochs, p.CurrentLeaderEpoch)
-			}
-		}
-	case *kmsg.ListOffsetsRequest:
-		for _, t := range r.Topics {
-			for _, p := range t.Partitions {
-				epochs = append(epochs, p.CurrentLeaderEpoch)
-			}
-		}
-	case *kmsg.OffsetForLeaderEpochRequest:
-		for _, t := range r.Topics {
-			for _, p := range t.Partitions {
-				epochs = append(epochs, p.CurrentLeaderEpoch)
-			}
-		}
-	}
-	return !slices.Contains(epochs, -1)
-}
-
 // needsHighWatermark reports whether a ListOffsets requests no partition's earliest offset.
 func needsHighWatermark(req kmsg.Request) bool {
 	const earliest, earliestLocal = -2, -4

@@ -47,13 +47,6 @@ func Fits(req kmsg.Request, name string, isApplied bool) bool {
 	return i < 0 || !slices.ContainsFunc(entries[i].needs, isUnmet)
 }
 
-// Concerns reports whether a request shows that its client must handle an error. That needs more
-// than Fits: a client that names a leader epoch in some requests may get its errors in any.
-func Concerns(req kmsg.Request, e Error) bool {
-	isOfEpochs := e.Name == oldLeaderEpoch || e.Name == newLeaderEpoch
-	return Fits(req, e.Name, e.IsApplied) && (!isOfEpochs || hasLeaderEpochs(req))
-}
-
 // entry is an error, and the conditions that a request must all meet to get it.
 type entry struct {
 	Error

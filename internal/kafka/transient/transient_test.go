@@ -135,7 +135,7 @@ func TestErrorFitsOnlyRequestsThatKafkaFailsWithIt(t *testing.T) {
 		{Error{noWater, false}, listOffsets(5, -1, 0), listOffsets(5, -2, 0)},
 		{Error{noLeader, false}, listOffsets(4, -1, 0), listOffsets(5, -1, 0)},
 		{Error{"REQUEST_TIMED_OUT", false}, listOffsets(5, 1, 0), listOffsets(5, -1, 0)},
-		{Error{oldLeaderEpoch, false}, listOffsets(4, -1, 0), listOffsets(4, -1, -1)},
+		{Error{oldLeaderEpoch, false}, listOffsets(4, -1, -1), listOffsets(3, -1, -1)},
 		{Error{unknownTopicID, false}, byID, &kmsg.MetadataRequest{}},
 		{Error{rebalancing, false}, commit(9, classic), commit(9, modern)},
 		{Error{oldGeneration, false}, commit(8, modern), commit(8, "")},
@@ -157,9 +157,9 @@ func TestErrorFitsOnlyRequestsThatKafkaFailsWithIt(t *testing.T) {
 			&kmsg.InitProducerIDRequest{},
 		},
 	} {
-		fits, spared := Concerns(c.fits, c.Error), Concerns(c.spared, c.Error)
+		fits, spared := Fits(c.fits, c.Name, c.IsApplied), Fits(c.spared, c.Name, c.IsApplied)
 		if !fits || spared {
-			t.Errorf("case %d, %+v: Concerns returns %v and %v", i, c.Error, fits, spared)
+			t.Errorf("case %d, %+v: Fits returns %v and %v", i, c.Error, fits, spared)
 		}
 	}
 }
