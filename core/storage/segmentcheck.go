@@ -93,7 +93,7 @@ func (c *SegmentCheck) mayBeOddRun(b record.Batch) bool {
 		contradicts(c.epoch, c.epochs.epochAt(b.LastOffset()))
 }
 
-// contradicts compares a batch's leader epoch with the one that the log has for its offset.
+// contradicts compares a batch's leader epoch with the epoch that the log has for its offset.
 func contradicts(epoch, known int32) bool { return epoch != -1 && known >= 0 && epoch != known }
 
 // End validates the last batch of the segment, which has no successor to confirm it.

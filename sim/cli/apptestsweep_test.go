@@ -31,6 +31,8 @@ func consumeUntilError(ctx context.Context, client *kgo.Client, bug string) {
 		switch hasFailed = true; bug {
 		case "exits":
 			panic("the commit has failed")
+		case "goes-on":
+			fmt.Fprintln(os.Stderr, "panic: recovered in a handler")
 		case "rewinds":
 			start := kgo.EpochOffset{Epoch: -1}
 			client.SetOffsets(map[string]map[int32]kgo.EpochOffset{"in": {0: start, 1: start, 2: start}})

@@ -8,8 +8,8 @@ import (
 )
 
 // repeater ends the open transactions of a leader's log whose outcomes the last remote segment has.
-// It is a replica.MarkerRepeater. Every leader compares the two, because the one that has resumed
-// may have stopped before its markers were committed.
+// It is a replica.MarkerRepeater. Every leader compares the two, because the leader that has
+// resumed may have stopped before its markers were committed.
 //
 // An old table is safe: a finished segment that the log shares has true outcomes.
 type repeater struct {

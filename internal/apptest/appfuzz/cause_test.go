@@ -110,7 +110,7 @@ func TestSeedWithoutAFaultIsDrawnAgainOrDoesNotCount(t *testing.T) {
 			}
 			for _, s := range in.pending {
 				if !s.IsSequel && begins(s, t) {
-					in.injected = append(in.injected, s)
+					in.pretendHit(s)
 				}
 			}
 			return Outcome{}, nil

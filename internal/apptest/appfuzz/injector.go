@@ -26,10 +26,9 @@ type injector struct {
 	activity *activity
 	err      error // of a step that does not fit the cluster
 
-	unhit     map[string]bool // by label: the fault has begun, and has hit no request yet
-	reaction  *reaction       // to the last fault
-	changes   int             // see Faults
-	isAwaited bool            // see Plan
+	reaction  *reaction // to the last fault
+	changes   int       // see Faults
+	isAwaited bool      // see Plan
 	// heartbeatOf is the source whose next heartbeat shows what a fault has done to a member.
 	heartbeatOf *Source
 	from        Source           // of the current request
@@ -39,6 +38,8 @@ type injector struct {
 	application Application // nil if the test runs the application itself
 	// sequelStarts has, by a sequel's index, the count of its source when the step before it began.
 	sequelStarts map[int]int
+	// retries has, by the index of a retry's step, the requests that its broker has got.
+	retries map[int]int
 
 	isHealed bool // the test has healed all faults, so no further fault begins
 	// isRecovering: a broker has lost power, and the cluster has not been healthy since.
@@ -49,7 +50,7 @@ type injector struct {
 func newInjector(p Plan) *injector {
 	in := &injector{
 		activity: newActivity(), reaction: &reaction{activity: newActivity()},
-		sequelStarts: map[int]int{}, unhit: map[string]bool{}, receivers: map[string]int32{},
+		sequelStarts: map[int]int{}, retries: map[int]int{}, receivers: map[string]int32{},
 		isAwaited: p.IsAwaited,
 	}
 	in.arm(p.Steps)
@@ -74,15 +75,15 @@ func (in *injector) isArmed() bool {
 
 // hasHit reports whether the step with an index has begun, and has hit a request if it needs one.
 func (in *injector) hasHit(index int) bool {
-	return !in.unhit[in.plan[index].faultLabel()] &&
-		slices.ContainsFunc(in.injected, func(s Step) bool { return s.index == index })
+	_, hasHit := in.receivers[in.plan[index].faultLabel()]
+	return hasHit
 }
 
-// effective returns the steps that have begun, without those that have hit nothing.
+// effective returns the steps that have begun, without the faults that have hit nothing.
 func (in *injector) effective() []Step {
 	steps := in.injected
 	for i, s := range slices.Backward(in.injected) {
-		if in.unhit[s.faultLabel()] {
+		if !in.hasHit(s.index) {
 			steps = without(steps, i, i+1)
 		}
 	}
@@ -93,8 +94,8 @@ func (s *Step) faultLabel() string { return fmt.Sprintf("%s/step-%d", s.kind(), 
 
 // OnHit implements serve.HitObserver.
 func (in *injector) OnHit(label string) {
-	if in.unhit[label] {
-		delete(in.unhit, label)
+	isFirstHit := func(s Step) bool { return s.faultLabel() == label && !in.hasHit(s.index) }
+	if slices.ContainsFunc(in.injected, isFirstHit) {
 		in.onFault(label, slices.Contains(memberAPIs, in.from.API))
 	}
 }
@@ -170,16 +171,25 @@ func (in *injector) OnRequest(l *simrun.Live, broker int32, frame []byte) (begin
 // IsSpared reports whether the requests of a client id trigger no fault.
 func IsSpared(client string) bool { return strings.HasPrefix(client, sparedPrefix) }
 
+// isDue runs once for each request and pending step, and counts the requests of a retry.
 func (in *injector) isDue(s *Step, from Source) bool {
+	if s.API != from.API || s.Client != "" && s.Client != from.Client {
+		return false
+	}
+	before, hasStart := in.sequelStarts[s.index]
+	number := in.activity.counts[s.Source] - before
+	if s.IsSequel && !hasStart || number == 0 {
+		return false
+	}
 	if s.IsRetry {
 		broker, hasHit := in.receivers[in.plan[s.index-1].faultLabel()]
 		if !hasHit || broker != in.receiver {
 			return false
 		}
+		in.retries[s.index]++
+		number = in.retries[s.index]
 	}
-	before, hasStart := in.sequelStarts[s.index]
-	return s.API == from.API && (s.Client == "" || s.Client == from.Client) &&
-		(hasStart || !s.IsSequel) && in.activity.counts[s.Source] >= before+s.Number
+	return number >= s.Number
 }
 
 // suits reports whether a step of all clients may aim its error at the sender of a request. Only
@@ -195,7 +205,6 @@ func (s *Step) suits(frame []byte) bool {
 // addInjected lists a step that has begun, and starts to count the requests for its sequel.
 func (in *injector) addInjected(s Step) {
 	if s.began = in.activity.counts[s.Source]; s.isOfRequests() {
-		in.unhit[s.faultLabel()] = true
 		in.changes++
 	} else {
 		in.onFault(s.faultLabel(), s.Own != MoveLeaders || !slices.Contains(leaderAPIs, s.API))

@@ -32,10 +32,12 @@ func newBench(t *testing.T, replicas int, lines ...string) *bench {
 	var p Plan
 	for _, line := range lines {
 		line, isSequel := strings.CutPrefix(line, "then ")
+		line, isRetry := strings.CutPrefix(line, "retry ")
 		step, err := parseStep(strings.Fields(line))
-		if step.IsSequel = isSequel; err != nil {
+		if err != nil {
 			t.Fatal(err)
 		}
+		step.IsSequel, step.IsRetry = isSequel || isRetry, isRetry
 		p.Steps = append(p.Steps, step)
 	}
 	return &bench{newInjector(p), t, live}
@@ -105,6 +107,16 @@ func TestSequelCountsRequestsFromTheFaultBeforeIt(t *testing.T) {
 	if !strings.HasPrefix(alone, "at Produce 5 ") {
 		t.Errorf("without the fault before it, the sequel is %s", alone)
 	}
+}
+
+func TestRetryCountsOnlyTheRequestsToTheBrokerOfItsFault(t *testing.T) {
+	b := newBench(t, 3, "Produce 1 fault kind=cut-client client=sender for=1s",
+		"retry Produce 2 fault kind=lose-response client=sender for=1s")
+	b.produce("app", 1, 1)
+	b.produce("app", 2, 1)
+	b.produce("app", 1, 1)
+	b.produce("app", 3, 1)
+	b.produce("app", 1, 2)
 }
 
 func (b *bench) brokersUp() (n int) {

@@ -50,11 +50,11 @@ var (
 		kmsg.Heartbeat, kmsg.ConsumerGroupHeartbeat, kmsg.ShareGroupHeartbeat,
 		kmsg.StreamsGroupHeartbeat,
 	}
-	// memberAPIs name a member of a group.
+	// memberAPIs name a member of a group in every protocol. OffsetFetch does only in the newer ones.
 	memberAPIs = append([]kmsg.Key{
 		kmsg.JoinGroup, kmsg.SyncGroup, kmsg.OffsetCommit, kmsg.TxnOffsetCommit,
 	}, heartbeatAPIs...)
-	// workAPIs are those that a client sends all the time.
+	// workAPIs are the APIs of the requests that a client sends all the time.
 	workAPIs = append([]kmsg.Key{
 		kmsg.Produce, kmsg.Fetch, kmsg.OffsetCommit, kmsg.ShareFetch, kmsg.ShareAcknowledge,
 		kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.TxnOffsetCommit, kmsg.EndTxn,
@@ -66,8 +66,8 @@ var (
 	}
 )
 
-// isSwept reports whether an API has points. Those of an admin client have none, because a test
-// often sets its cluster up with them.
+// isSwept reports whether an API has points. The APIs of an admin client have none, because a
+// test often sets its cluster up with them.
 func isSwept(api kmsg.Key) bool {
 	return len(transient.Of(api)) > 0 || slices.Contains(anyBrokerAPIs, api)
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 )
@@ -63,8 +62,7 @@ func (q *pointQueue) add(points []*point) {
 	slices.SortStableFunc(q.waiting, func(a, b *point) int { return cmp.Compare(a.rank, b.rank) })
 }
 
-// take removes a point of the lowest rank, if possible one that is preferred. The caller holds the
-// lock.
+// take removes a point of the lowest rank, if possible a preferred point. The caller holds the lock.
 func (q *pointQueue) take(isPreferred func(*point) bool, orAny bool) *point {
 	if len(q.waiting) == 0 || time.Now().After(q.ends) {
 		return nil
@@ -187,11 +185,8 @@ func (c *Coverage) String() string {
 	text := fmt.Sprintf("sweep: %d of %s and %d of %s in %s\n", c.Points.Reached,
 		count(c.Points.All, "point"), c.Pairs.Reached, count(c.Pairs.All, "pair"),
 		time.Duration(c.Seconds*float64(time.Second)).Round(time.Second))
-	if names := c.Points.NotReached; len(names) > mostNames {
-		text += fmt.Sprintf("    not reached: %s; and %d more\n",
-			strings.Join(names[:mostNames], "; "), len(names)-mostNames)
-	} else if names != nil {
-		text += "    not reached: " + strings.Join(names, "; ") + "\n"
+	if names := c.Points.NotReached; names != nil {
+		text += "    not reached: " + some(names, mostNames) + "\n"
 	}
 	if points, pairs := len(c.Points.NotTried), len(c.Pairs.NotTried); points+pairs > 0 {
 		why := "the search has ended"

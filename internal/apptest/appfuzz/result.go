@@ -241,7 +241,7 @@ func (f *Failure) write(b *strings.Builder) {
 			strings.Trim(fmt.Sprint(f.OtherSeeds), "[]"))
 	}
 	if len(f.OtherPoints) > 0 {
-		fmt.Fprintf(b, "Points that failed in the same way: %s\n", some(f.OtherPoints))
+		fmt.Fprintf(b, "Points that failed in the same way: %s\n", some(f.OtherPoints, fewPlaces))
 	}
 	switch {
 	case hasNoFault && f.isFlaky:

@@ -23,11 +23,19 @@ func model(fails func(faults []Step) bool) Test {
 		for range 10 {
 			in.activity.add(Source{kmsg.Produce, "app"})
 		}
-		if in.injected = in.pending; fails(in.injected) {
+		for _, s := range in.pending {
+			in.pretendHit(s)
+		}
+		if fails(in.injected) {
 			out.Failure = "lost a record"
 		}
 		return out, nil
 	}
+}
+
+func (in *injector) pretendHit(s Step) {
+	in.injected = append(in.injected, s)
+	in.receivers[s.faultLabel()] = 1
 }
 
 func has(steps []Step, kind schedule.Kind, atLeast time.Duration) bool {

@@ -1,6 +1,7 @@
 package appfuzz
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -39,17 +40,19 @@ func (s *search) triage(ctx context.Context, found *run) error {
 	if err == nil && len(k.best.injected) > 0 {
 		err = k.checkWithoutFaults(ctx)
 	}
+	return cmp.Or(k.conclude(reproduced, len(found.injected), !isCutShort), err)
+}
+
+// conclude adds the best run to the result, and saves its regression file if it needs a fault.
+func (k *shrinker) conclude(reproduced Rate, faultsBefore int, isShrunk bool) (err error) {
 	if len(k.best.injected) == 0 {
-		s.fail(FailsWithoutFaults, k.best)
-		return err
+		k.fail(FailsWithoutFaults, k.best)
+		return nil
 	}
-	f := s.fail(Failed, k.best)
-	f.FaultsBefore, f.Reproduced, f.IsShrunk = len(found.injected), reproduced, !isCutShort
+	f := k.fail(Failed, k.best)
+	f.FaultsBefore, f.Reproduced, f.IsShrunk = faultsBefore, reproduced, isShrunk
 	f.ReplayRuns = runsFor(reproduced)
-	var saveErr error
-	if f.File, saveErr = save(s.Dir, s.Name, k.plan(k.best.injected), f); saveErr != nil {
-		return saveErr
-	}
+	f.File, err = save(k.Dir, k.Name, k.plan(k.best.injected), f)
 	return err
 }
 

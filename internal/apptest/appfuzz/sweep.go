@@ -121,15 +121,7 @@ func (s *search) confirm(ctx context.Context, found *run) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = ctx.Err()
 	}
-	if len(k.best.injected) == 0 {
-		s.fail(FailsWithoutFaults, k.best)
-		return err
-	}
-	f := s.fail(Failed, k.best)
-	f.Reproduced, f.IsShrunk, f.ReplayRuns = rate, true, runsFor(rate)
-	var saveErr error
-	f.File, saveErr = save(s.Dir, s.Name, k.plan(k.best.injected), f)
-	return errors.Join(err, saveErr)
+	return errors.Join(err, k.conclude(rate, 0, true))
 }
 
 // measurePoint keeps a repeat that has failed, because its recording is shorter.

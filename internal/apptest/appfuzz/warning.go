@@ -33,7 +33,7 @@ func (r *run) placeWarnings(points []*point) {
 	}
 }
 
-// addWarnings merges a run's warnings with those that are alike.
+// addWarnings merges a run's warnings with the earlier warnings that are alike.
 func (r *Result) addWarnings(run *run) {
 	run.placeWarnings(nil)
 	for _, w := range run.Warnings {
@@ -79,14 +79,16 @@ func (r *Result) warn(kind, format string, args ...any) {
 func (w Warning) String() string {
 	text := "warning: " + w.Text + "\n"
 	if w.Where != nil {
-		text += "    in " + some(w.Where) + "\n"
+		text += "    in " + some(w.Where, fewPlaces) + "\n"
 	}
 	return text
 }
 
+// fewPlaces is how many points or seeds a line names.
+const fewPlaces = 3
+
 // some joins the first names.
-func some(names []string) string {
-	const most = 3
+func some(names []string, most int) string {
 	text := strings.Join(names[:min(len(names), most)], "; ")
 	if len(names) > most {
 		text += fmt.Sprintf("; and %d more", len(names)-most)

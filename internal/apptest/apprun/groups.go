@@ -101,7 +101,7 @@ func (g *groups) latest(group string, p event.Partition) int64 {
 // with its instance.
 func (g *groups) isPassed(it *item) bool {
 	p := it.places[0]
-	passes := func(group string) bool { return g.latest(group, p.Partition) > p.offset }
+	passes := func(group string) bool { return g.passing(group, p) != nil }
 	return slices.ContainsFunc(g.of(p.Topic), passes)
 }
 

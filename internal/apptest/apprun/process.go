@@ -2,6 +2,7 @@ package apprun
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -25,9 +26,10 @@ type process struct {
 	isKilled   atomic.Bool
 	mayDetach  bool // see awaitEnd
 
-	lifetime context.Context // ends after the process and its descendants
-	err      error           // of its exit; set before lifetime ends
-	stderr   strings.Builder
+	lifetime  context.Context // ends after the process and its descendants
+	err       error           // of its exit; set before lifetime ends
+	stderr    strings.Builder
+	fatalLine string // the first that matches fatalEnd after SIGTERM
 }
 
 // startProcess starts a line of the shell. Several goroutines call onLine.
@@ -74,6 +76,9 @@ func (p *process) read(stdout, stderr *os.File, onLine func(text string, isStdou
 		eachLine(stderr, func(text string) {
 			if onLine(text, false); p.stderr.Len() < keptStderr {
 				p.stderr.WriteString(text + "\n")
+			}
+			if p.fatalLine == "" && p.isStopping.Load() {
+				p.fatalLine = fatalEnd.FindString(text)
 			}
 		})
 	})
@@ -143,12 +148,12 @@ func isNotRunnable(status string) bool {
 
 // fatalEnd matches the status of a process that the system has ended for an error, and what the
 // runtimes of Go and Java print then.
-var fatalEnd = regexp.MustCompile(`(?m)^signal: (segmentation fault|aborted|bus error)|` +
+var fatalEnd = regexp.MustCompile(`^signal: (segmentation fault|aborted|bus error)|` +
 	`^exit status (134|135|139)$|^panic: .*|^fatal error: .*|^# +SIG(SEGV|BUS)`)
 
-// crash describes the end of a process if that was a crash. An exit code alone is none: a shutdown
-// may well fail while a broker is down.
-func (p *process) crash() string { return fatalEnd.FindString(p.status() + "\n" + p.stderr.String()) }
+// crash describes the end of a stopped process if that was a crash. An exit code alone is none: a
+// shutdown may well fail while a broker is down.
+func (p *process) crash() string { return cmp.Or(fatalEnd.FindString(p.status()), p.fatalLine) }
 
 // status describes how an ended process has exited.
 func (p *process) status() string {

@@ -57,7 +57,7 @@ func Check(api kmsg.Key, code int16) error {
 		return fmt.Errorf("%s cannot be injected into ApiVersions: clients would negotiate with "+
 			"an empty list of versions", kerr.UnsupportedVersion.Message)
 	}
-	req := sample(api)
+	req := Sample(api)
 	req.SetVersion(req.MaxVersion())
 	if New(req, code) == nil {
 		return fmt.Errorf("no error can be injected into %s: its response has no error code for "+
@@ -66,8 +66,8 @@ func Check(api kmsg.Key, code int16) error {
 	return nil
 }
 
-// sample returns a request with one element in each array.
-func sample(api kmsg.Key) kmsg.Request {
+// Sample returns a request with one element in each array.
+func Sample(api kmsg.Key) kmsg.Request {
 	req := api.Request()
 	fill(reflect.ValueOf(req).Elem())
 	return req

@@ -40,7 +40,7 @@ func overWire(t *testing.T, resp kmsg.Response) kmsg.Response {
 
 func sampleOverWire(t *testing.T, api kmsg.Key, version int16) kmsg.Request {
 	t.Helper()
-	sent := sample(api)
+	sent := Sample(api)
 	sent.SetVersion(version)
 	req := api.Request()
 	req.SetVersion(version)

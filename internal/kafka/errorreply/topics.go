@@ -14,7 +14,7 @@ type Topic struct {
 
 // HasTopics reports whether the requests of an API can name a topic.
 func HasTopics(api kmsg.Key) bool {
-	return hasElement(reflect.ValueOf(sample(api)).Elem(), func(element reflect.Value) bool {
+	return hasElement(reflect.ValueOf(Sample(api)).Elem(), func(element reflect.Value) bool {
 		return element.FieldByName("Topic").IsValid() || element.FieldByName("TopicID").IsValid()
 	})
 }

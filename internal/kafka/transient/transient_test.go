@@ -1,7 +1,6 @@
 package transient
 
 import (
-	"reflect"
 	"slices"
 	"testing"
 
@@ -33,25 +32,12 @@ func TestTableCoversTheAPIsOfProducersAndConsumers(t *testing.T) {
 
 // sample returns a request with one element in each array, as a broker would decode it.
 func sample(t *testing.T, api kmsg.Key, version int16) kmsg.Request {
-	sent, req := api.Request(), api.Request()
-	fill(reflect.ValueOf(sent).Elem())
+	sent, req := errorreply.Sample(api), api.Request()
 	sent.SetVersion(version)
 	if req.SetVersion(version); req.ReadFrom(sent.AppendTo(nil)) != nil {
 		t.Fatalf("%s/%d is malformed", api.Name(), version)
 	}
 	return req
-}
-
-func fill(v reflect.Value) {
-	switch {
-	case v.Kind() == reflect.Slice && v.CanSet():
-		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
-		fill(v.Index(0))
-	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			fill(v.Field(i))
-		}
-	}
 }
 
 func TestEachEntryIsARetriableErrorThatTheResponseCanCarry(t *testing.T) {
