@@ -18,10 +18,15 @@ import (
 
 // consumeUntilError is a correct consumer, until a commit fails.
 func consumeUntilError(ctx context.Context, client *kgo.Client, bug string) {
-	hasFailed := false
+	hasFailed, isWithheld := false, false
 	for ctx.Err() == nil {
 		records := client.PollFetches(ctx).Records()
 		for _, r := range records {
+			if bug == "withholds" && hasFailed && !isWithheld {
+				isWithheld = true
+				defer fmt.Printf("%s\n", r.Value)
+				continue
+			}
 			fmt.Printf("%s\n", r.Value)
 		}
 		if hasFailed && bug == "stops-committing" || client.CommitRecords(ctx, records...) == nil ||
@@ -78,6 +83,7 @@ func TestConsumerThatMisbehavesAfterAnErrorGetsNoPlainPass(t *testing.T) {
 	const flags = "--input in --output - --stuck-after 4s"
 	for bug, kind := range map[string]string{
 		"exits": "exit", "rewinds": "rewind", "hangs": "needs-sigkill", "crashes": "crash",
+		"withholds": "unanswered",
 	} {
 		expectWarning(t, replayApp(t, exitOK, "after-error-"+bug, flags, failedCommit), kind)
 	}

@@ -79,11 +79,20 @@ func (in *injector) hasHit(index int) bool {
 	return hasHit
 }
 
+// hasEffect is also true of an error for a Fetch that has begun. It first evicts the client's fetch
+// session, and hits only the full fetch after that.
+func (in *injector) hasEffect(index int) bool {
+	return in.hasHit(index) || slices.ContainsFunc(in.injected, func(s Step) bool {
+		return s.index == index && s.API == kmsg.Fetch && s.kind() == serve.FailRequest &&
+			s.Aimed.API == ""
+	})
+}
+
 // effective returns the steps that have begun, without the faults that have hit nothing.
 func (in *injector) effective() []Step {
 	steps := in.injected
 	for i, s := range slices.Backward(in.injected) {
-		if !in.hasHit(s.index) {
+		if !in.hasEffect(s.index) {
 			steps = without(steps, i, i+1)
 		}
 	}

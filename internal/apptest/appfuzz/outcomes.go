@@ -122,7 +122,7 @@ func outcomesOf(api kmsg.Key, a *activity) (all []outcome) {
 	add(mayThrottle && (api == kmsg.Produce || api == kmsg.Fetch), sometimes,
 		timed(serve.ThrottleRequest, tinyThrottle, tinyThrottles))
 	add(api == kmsg.Metadata, often, kind(serve.HideLeader))
-	add(api == kmsg.Metadata, often, kind(serve.HideBroker))
+	add(api == kmsg.Metadata && a.brokers > 1, often, kind(serve.HideBroker))
 	add(api == kmsg.Metadata, sometimes, kind(serve.HideTopic))
 	add(api == kmsg.Metadata, rarely, kind(serve.HideBrokers))
 	return all

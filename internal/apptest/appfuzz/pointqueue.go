@@ -166,9 +166,10 @@ func (q *pointQueue) progress() string {
 	return text + ", about " + max(left.Round(5*time.Second), 5*time.Second).String() + " left"
 }
 
-// result is for the end of the sweep.
+// result is for a time at which no run is under way.
 func (q *pointQueue) result() *Coverage {
 	c := &q.coverage
+	c.Points.NotTried, c.Pairs.NotTried = nil, nil
 	for _, p := range q.waiting {
 		c.tallyOf(p).NotTried = append(c.tallyOf(p).NotTried, p.String())
 	}

@@ -134,3 +134,38 @@ func TestPointsOfARunWithoutItsLastCheckAreTriedAgain(t *testing.T) {
 		t.Errorf("%+v, want %d points", q.coverage, all)
 	}
 }
+
+func TestSweepShowsALongWaitThatHasNoLimit(t *testing.T) {
+	b := statusBoard{headline: func() string { return "sweep" }}
+	r := b.add("point")
+	b.set(r, Status{WaitsFor: "the command of --check"})
+	r.waitsFrom = r.waitsFrom.Add(-time.Minute)
+	if got := b.describe(); len(got) != 2 || !strings.Contains(got[1], "--check") {
+		t.Errorf("%q", got)
+	}
+}
+
+func TestKnownTextAcceptsOnlyItsOwnOfWarningsThatAreAlike(t *testing.T) {
+	f := Known("FENCED")
+	s := &search{known: f.knownCauses(), result: Result{Known: map[string]int{}}}
+	for _, text := range []string{"Error{FENCED}", "Error{FATAL}"} {
+		r := &run{Outcome: Outcome{Warnings: []Warning{{Kind: "exit", Text: text, Symptom: text}}}}
+		s.markKnown(r.Warnings)
+		s.result.addWarnings(r)
+	}
+	if w := s.result.Warnings; len(w) != 1 || w[0].Text != "Error{FATAL}" || s.result.Known["FENCED"] != 1 {
+		t.Errorf("%+v", s.result)
+	}
+}
+
+func TestFetchErrorThatOnlyEvictsASessionIsBlamed(t *testing.T) {
+	step := failure(transient.Error{Name: "NOT_LEADER_OR_FOLLOWER"})
+	step.API = kmsg.Fetch
+	p, r := &point{phase: steady, steps: []Step{step}}, &run{}
+	visit := &tour{queue: queueOf(sending(kmsg.Fetch)), injector: newInjector(Plan{})}
+	visit.visit(p)
+	visit.injector.addInjected(visit.injector.pending[0])
+	if visit.blame(r); r.point != p || len(visit.injector.effective()) != 1 {
+		t.Errorf("the run blames %v", r.point)
+	}
+}

@@ -128,6 +128,7 @@ func (s *search) runWith(ctx context.Context, title string, p Plan, t Trial) (*r
 	if out.Failure == "" {
 		out.Recording, out.Reporter = nil, nil
 	}
+	s.markKnown(out.Warnings)
 	r := &run{Outcome: out, plan: p, injected: in.effective(), activity: in.activity, title: title}
 	if r.failed() && t.tour == nil && !t.IsShrinking && ctx.Err() == nil {
 		r.bug = libraryBugOf(r)

@@ -108,7 +108,6 @@ func Search(ctx context.Context, test Test, o Options) (*Result, error) {
 	if err == nil {
 		err = s.watched(ctx)
 	}
-	s.acceptWarnings()
 	if n := s.result.Missed; n > 0 {
 		s.result.warn("missed-signals", "%s of instances did not begin, because the sender of the "+
 			"request was no process of --app; signals do not reach a container", count(n, "fault"))

@@ -37,8 +37,8 @@ type statusBoard struct {
 
 type runStatus struct {
 	Status
-	name  string
-	began time.Time
+	name             string
+	began, waitsFrom time.Time
 }
 
 // admit waits until another run may start, and reports false if ctx ends first. A run of an
@@ -80,7 +80,7 @@ func (b *statusBoard) release() {
 func (b *statusBoard) add(name string) *runStatus {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	r := &runStatus{Status{WaitsFor: "the end of the test"}, name, time.Now()}
+	r := &runStatus{Status{WaitsFor: "the end of the test"}, name, time.Now(), time.Now()}
 	b.runs = append(b.runs, r)
 	return r
 }
@@ -88,7 +88,18 @@ func (b *statusBoard) add(name string) *runStatus {
 func (b *statusBoard) set(r *runStatus, s Status) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if s.WaitsFor != r.WaitsFor {
+		r.waitsFrom = time.Now()
+	}
 	r.Status = s
+}
+
+// waited is by the wall clock for a wait that has no limit.
+func (r *runStatus) waited(now time.Time) time.Duration {
+	if r.Patience == 0 {
+		return now.Sub(r.waitsFrom)
+	}
+	return r.Waited
 }
 
 func (b *statusBoard) remove(r *runStatus) {
@@ -115,10 +126,11 @@ func (b *statusBoard) describe() (lines []string) {
 	if len(b.runs) == 0 {
 		return lines
 	}
+	now := time.Now()
 	r := slices.MaxFunc(b.runs, func(x, y *runStatus) int {
-		return cmp.Or(cmp.Compare(x.Waited, y.Waited), y.began.Compare(x.began))
+		return cmp.Or(cmp.Compare(x.waited(now), y.waited(now)), y.began.Compare(x.began))
 	})
-	if lines != nil && r.Waited < ordinaryWait {
+	if lines != nil && r.waited(now) < ordinaryWait {
 		return lines
 	}
 	text := r.String()

@@ -17,6 +17,15 @@ func (s *search) sweep(ctx context.Context, usual *activity, p profile) error {
 	q := newPointQueue(&planner{&s.Options, usual, p, map[string]bool{}}, s.SweepFor)
 	s.report(false, "sweeping %s for at most %s; the application's reactions add more",
 		count(len(q.waiting), "point"), s.SweepFor)
+	for {
+		isCutShort, err := s.sweepUntilFailure(ctx, q)
+		if err != nil || !isCutShort || s.hasEnded() { // else the failure was a known one after all
+			return err
+		}
+	}
+}
+
+func (s *search) sweepUntilFailure(ctx context.Context, q *pointQueue) (isCutShort bool, _ error) {
 	s.status.setHeadline(q.progress)
 	var failed []*run
 	do := func(ctx context.Context, i uint64) (*run, error) { return s.runTour(ctx, q, i) }
@@ -32,7 +41,8 @@ func (s *search) sweep(ctx context.Context, usual *activity, p profile) error {
 			s.report(false, "%s failed: %s", r.name(), r.summary())
 			failed = append(failed, r)
 		}
-		return s.KeepGoing || isAccepted || r.bug != nil
+		isCutShort = !s.KeepGoing && !isAccepted && r.bug == nil
+		return !isCutShort
 	})
 	s.status.setHeadline(nil)
 	s.result.Sweep = q.result()
@@ -45,7 +55,7 @@ func (s *search) sweep(ctx context.Context, usual *activity, p profile) error {
 			err = errors.Join(err, s.confirm(ctx, r))
 		}
 	}
-	return err
+	return isCutShort, err
 }
 
 // runTour returns nil, nil when no point is left.

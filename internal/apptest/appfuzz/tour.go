@@ -37,10 +37,10 @@ func (t *tour) visit(p *point) {
 	in.arm(steps)
 }
 
-// hit returns the current point's steps whose faults have hit.
-func (t *tour) hit() []Step {
+// stepsWith returns the current point's first steps for whose index a condition holds.
+func (t *tour) stepsWith(holds func(index int) bool) []Step {
 	n := 0
-	for n < len(t.current.steps) && t.injector.hasHit(t.from+n) {
+	for n < len(t.current.steps) && holds(t.from+n) {
 		n++
 	}
 	return t.current.steps[:n]
@@ -49,7 +49,7 @@ func (t *tour) hit() []Step {
 // leave tells the queue that the application has passed the current point.
 func (t *tour) leave() {
 	if p := t.current; p != nil {
-		hit := t.hit()
+		hit := t.stepsWith(t.injector.hasHit)
 		if len(hit) > 0 {
 			t.passed = append(t.passed, p)
 		}
@@ -75,7 +75,7 @@ func (t *tour) next(hasExited bool) bool {
 func (t *tour) blame(r *run) {
 	r.injected, r.earlier = nil, t.passed
 	if p := t.current; p != nil {
-		hit := t.hit()
+		hit := t.stepsWith(t.injector.hasEffect)
 		if t.current = nil; len(hit) > 0 {
 			r.point, r.injected = p, hit
 		}

@@ -15,6 +15,8 @@ type Warning struct {
 
 	// Symptom tells warnings of one kind apart. It may be empty.
 	Symptom string `json:"-"`
+
+	knownFrom string // the file that accepts it; may be empty
 }
 
 // placeWarnings names a run as the place of the warnings that have none. Those of a sweep's run are
@@ -37,6 +39,10 @@ func (r *run) placeWarnings(points []*point) {
 func (r *Result) addWarnings(run *run) {
 	run.placeWarnings(nil)
 	for _, w := range run.Warnings {
+		if w.knownFrom != "" {
+			r.Known[w.knownFrom]++
+			continue
+		}
 		w.Symptom = symptomOf(w.Symptom)
 		i := slices.IndexFunc(r.Warnings, func(known Warning) bool {
 			return known.Kind == w.Kind && known.Symptom == w.Symptom
@@ -49,16 +55,13 @@ func (r *Result) addWarnings(run *run) {
 	}
 }
 
-// acceptWarnings moves the application's warnings with a known text to the known failures.
-func (s *search) acceptWarnings() {
-	s.result.Warnings = slices.DeleteFunc(s.result.Warnings, func(w Warning) bool {
-		known := s.knownWith(w.Text)
-		if known == nil || w.Where == nil {
-			return false
+// markKnown precedes addWarnings, because warnings that are alike may differ in a known text.
+func (s *search) markKnown(warnings []Warning) {
+	for i := range warnings {
+		if known := s.knownWith(warnings[i].Text); known != nil {
+			warnings[i].knownFrom = known.file
 		}
-		s.result.Known[known.file] += len(w.Where)
-		return true
-	})
+	}
 }
 
 // knownWith returns the known cause whose text a warning has, or nil.

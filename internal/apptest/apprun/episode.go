@@ -1,6 +1,8 @@
 package apprun
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -107,6 +109,20 @@ func (p *pacer) endEpisode() {
 		p.warn(finding{"slow", fmt.Sprintf("the application stalls for %s after a fault that needs no "+
 			"timeout to end", stalled.Round(time.Second)), nil}, "")
 	}
+}
+
+// judgeShutdown stops the instances, and checks the final output.
+func (p *pacer) judgeShutdown(ctx context.Context) (*finding, error) {
+	late := p.ledger.filter(p.ledger.isMissing)
+	if err := p.settle(ctx); err != nil {
+		return nil, err
+	}
+	found := p.ledger.judge()
+	if found == nil && len(late) > 0 && p.Begun > 0 && !p.trial.Stalls {
+		p.warn(finding{"unanswered", fmt.Sprintf("the application handles %s%s only at its "+
+			"shutdown, long after later records", late[0].id, andOthers(len(late))), late[0]}, "shutdown")
+	}
+	return cmp.Or(found, p.failedWarning()), nil
 }
 
 func andOthers(all int) string {

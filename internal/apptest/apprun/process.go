@@ -29,7 +29,7 @@ type process struct {
 	lifetime  context.Context // ends after the process and its descendants
 	err       error           // of its exit; set before lifetime ends
 	stderr    strings.Builder
-	fatalLine string // the first that matches fatalEnd after SIGTERM
+	fatalLine atomic.Value // a string: the first that matches fatalEnd after SIGTERM
 }
 
 // startProcess starts a line of the shell. Several goroutines call onLine.
@@ -71,15 +71,18 @@ func closeAll(files ...*os.File) {
 func (p *process) read(stdout, stderr *os.File, onLine func(text string, isStdout bool)) {
 	const keptStderr = 1 << 20
 	var reading sync.WaitGroup
-	reading.Go(func() { eachLine(stdout, func(text string) { onLine(text, true) }) })
+	reading.Go(func() {
+		eachLine(stdout, func(text string) {
+			onLine(text, true)
+			p.noteIfFatal(text) // the JVM reports its crash there
+		})
+	})
 	reading.Go(func() {
 		eachLine(stderr, func(text string) {
 			if onLine(text, false); p.stderr.Len() < keptStderr {
 				p.stderr.WriteString(text + "\n")
 			}
-			if p.fatalLine == "" && p.isStopping.Load() {
-				p.fatalLine = fatalEnd.FindString(text)
-			}
+			p.noteIfFatal(text)
 		})
 	})
 	isRead := make(chan struct{})
@@ -153,7 +156,16 @@ var fatalEnd = regexp.MustCompile(`^signal: (segmentation fault|aborted|bus erro
 
 // crash describes the end of a stopped process if that was a crash. An exit code alone is none: a
 // shutdown may well fail while a broker is down.
-func (p *process) crash() string { return cmp.Or(fatalEnd.FindString(p.status()), p.fatalLine) }
+func (p *process) crash() string {
+	line, _ := p.fatalLine.Load().(string)
+	return cmp.Or(fatalEnd.FindString(p.status()), line)
+}
+
+func (p *process) noteIfFatal(text string) {
+	if p.isStopping.Load() && fatalEnd.MatchString(text) {
+		p.fatalLine.CompareAndSwap(nil, fatalEnd.FindString(text))
+	}
+}
 
 // status describes how an ended process has exited.
 func (p *process) status() string {

@@ -123,11 +123,10 @@ func (r *Run) Do(ctx context.Context, c *Cluster) (out appfuzz.Outcome, err erro
 func (r *Run) runAndJudge(ctx context.Context, dir string, env []string) (*finding, error) {
 	env = append(env[:len(env):len(env)], "LOCKSTEP_RUN_DIR="+dir, "PYTHONUNBUFFERED=1")
 	r.supervisor.begin(env)
-	found, err := (&pacer{Run: r}).untilCaughtUp(ctx)
+	p := &pacer{Run: r}
+	found, err := p.untilCaughtUp(ctx)
 	if found == nil && err == nil {
-		if err = r.settle(ctx); err == nil {
-			found = cmp.Or(r.ledger.judge(), r.failedWarning())
-		}
+		found, err = p.judgeShutdown(ctx)
 	}
 	for _, t := range r.outputs {
 		if r.trial.IsFirst && found == nil && err == nil && t.sightings == nil {
