@@ -143,6 +143,7 @@ func (b *Broker) replicaConfig() replica.Config {
 		FastFailover:            b.cfg.FastFailover(),
 		FetchBackoff:            b.cfg.ReplicaFetchBackoff,
 		Coordination:            b.cfg.Coordination(),
+		Pipelining:              b.cfg.FetchPipelining(),
 		CutOffHandOver:          b.cfg.CutOffHandOver(),
 		IsLinkStalled:           b.isLinkStalled,
 		FetchTimeout:            b.cfg.ReplicaSocketTimeout,

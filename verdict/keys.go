@@ -34,6 +34,7 @@ var obeyed = map[string]role{
 	config.KeyFastFailover:                     controllers,
 	config.KeyCoordination:                     brokers,
 	config.KeyPipelining:                       brokers,
+	config.KeyFetchPipelining:                  brokers,
 	config.KeySilence:                          controllers,
 	electionrule.Key:                           controllers,
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/internal/fetchwindow"
 	"github.com/lockstep/lockstep/core/internal/freelist"
 	"github.com/lockstep/lockstep/core/internal/handover"
 	"github.com/lockstep/lockstep/core/internal/statelimit"
@@ -31,18 +32,33 @@ func (k *call) fetch() {
 		return
 	}
 	f := k.server.newFetchCall(k, req)
-	if err := f.open(); err != nil {
-		f.free()
-		k.replyFetched(&wire.FetchResponse{ErrorCode: err.Code}, nil)
+	if window, _ := fetchwindow.WindowOf(req); window > 0 {
+		f.joinPipeline(window)
 		return
 	}
-	params := f.params()
+	k.conn.pipeline.onSingleFetch(f)
+	if err := f.open(); err != nil {
+		f.fail(err)
+		return
+	}
+	k.server.Replicas.Fetch(k.server.Replicas.Hurried(f.cover(f.params())), f.onDone)
+}
+
+// cover lists the partitions to fetch, and adds them to the parameters.
+func (f *fetchCall) cover(params replica.FetchParams) replica.FetchParams {
 	if f.session != nil {
 		f.coverSession(&params)
 	}
 	params.Entries = f.covered.Entries
 	f.refuseUnauthorized(&params)
-	k.server.Replicas.Fetch(k.server.Replicas.Hurried(params), f.onDone)
+	return params
+}
+
+// fail rejects the request as a whole.
+func (f *fetchCall) fail(err *kerr.Error) {
+	k := f.call
+	f.free()
+	k.replyFetched(&wire.FetchResponse{ErrorCode: err.Code}, nil)
 }
 
 // reportSignOfLife tells the active controller that a registered broker fetches the metadata log.
@@ -84,6 +100,8 @@ type fetchCall struct {
 	fetch       *kmsg.FetchRequest
 	session     *session
 	incremental bool
+	isPipelined bool                 // see fetchPipeline
+	window      fetchwindow.Response // memory for resp.Window
 	covered     replica.SessionFetch // without a session, only its Entries are used
 	resp        wire.FetchResponse
 	audited     Fetched
@@ -95,6 +113,9 @@ type fetchCall struct {
 type Fetched struct {
 	Entries []replica.FetchEntry
 	Results []wire.FetchPartition // of each entry
+	// Ends is nil unless a follower has several fetches in flight. It then has the offset up to which
+	// each entry is sent. The entries and the time of arrival are those of the newest fetch.
+	Ends []int64
 }
 
 func (s *Server) newFetchCall(k *call, req *kmsg.FetchRequest) *fetchCall {
@@ -118,7 +139,10 @@ func (f *fetchCall) free() {
 		clear(f.resp.Topics[i].Partitions) // they hold on to chunks
 	}
 	f.resp.Topics, f.resp.NodeEndpoints = f.resp.Topics[:0], nil
-	f.call, f.fetch, f.session, f.incremental = nil, nil, nil, false
+	if f.resp.Window != nil {
+		f.window, f.resp.Window = f.resp.Window, nil
+	}
+	f.call, f.fetch, f.session, f.incremental, f.isPipelined = nil, nil, nil, false, false
 	s.fetches = freelist.Put(s.fetches, f, cap(f.covered.Entries))
 }
 
@@ -157,12 +181,13 @@ func (f *fetchCall) open() *kerr.Error {
 		}
 		return nil
 	}
-	if s.Env.Buggify.Fires(buggify.SessionEvicted) {
-		s.sessions.remove(req.SessionID)
-	}
 	x, err := s.sessions.find(req)
 	if err != nil {
 		return err
+	}
+	if x.pipeline != nil && x.owner != f.conn { // its pacer would get no acknowledgement
+		s.sessions.remove(x.id)
+		return kerr.FetchSessionIDNotFound
 	}
 	x.update(req, s)
 	f.session, f.incremental = x, true
@@ -197,6 +222,7 @@ func (f *fetchCall) startSession() {
 		return
 	}
 	f.session = x
+	f.acceptPipeline()
 }
 
 // coverSession takes the session's active partitions. After a change of the ACLs it takes all, so
@@ -210,7 +236,7 @@ func (f *fetchCall) coverSession(params *replica.FetchParams) {
 			x.parts.ActivateAll()
 		}
 	}
-	if f.incremental && (x.parts.Len() == 0 || s.sessions.isFull(x)) {
+	if f.incremental && !f.isPipelined && (x.parts.Len() == 0 || s.sessions.isFull(x)) {
 		s.sessions.remove(x.id) // nothing is left to remember, or too much
 		f.session, f.incremental = nil, false
 	}
@@ -263,8 +289,17 @@ func (f *fetchCall) params() replica.FetchParams {
 }
 
 func (f *fetchCall) complete(parts []wire.FetchPartition, release func()) {
+	if f.isPipelined && f.session.pipeline == nil { // the session has ended during a read
+		f.covered.End()
+		release()
+		f.fail(kerr.FetchSessionIDNotFound)
+		return
+	}
 	if f.server.Env.AuditCall != nil {
-		f.audited = Fetched{f.covered.Entries, parts}
+		f.audited = Fetched{Entries: f.covered.Entries, Results: parts}
+		for i := 0; f.isPipelined && i < len(parts); i++ {
+			f.audited.Ends = append(f.audited.Ends, f.covered.Span(i, &parts[i]).To)
+		}
 		f.audit(&f.audited)
 	}
 	if ms := f.recordFetched(parts); ms > 0 {
@@ -273,6 +308,9 @@ func (f *fetchCall) complete(parts []wire.FetchPartition, release func()) {
 	}
 	k := f.call
 	hints := endpoints{server: f.server, listener: f.listener}
+	if f.session != nil && f.session.pipeline != nil {
+		f.session.pipeline.onResponse(f, parts)
+	}
 	isEmpty := true
 	for i := range parts {
 		isEmpty = isEmpty && parts[i].RecordsLen == 0
@@ -280,6 +318,9 @@ func (f *fetchCall) complete(parts []wire.FetchPartition, release func()) {
 			continue
 		}
 		f.add(&f.covered.Entries[i], &parts[i])
+		if f.isPipelined {
+			f.resp.Window = fetchwindow.Response(f.resp.Window).With(f.covered.Span(i, &parts[i]))
+		}
 		if !f.isFollower() { // which knows where brokers are
 			hints.add(parts[i].CurrentLeader.ID)
 		}

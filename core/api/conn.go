@@ -38,6 +38,7 @@ type conn struct {
 	blocker        *parked           // see blocksRequests; nil: none
 	large          *call             // blocks requests like a blocker; see beginLarge
 	queued         []*call           // the end of waiting that is not dispatched yet
+	pipeline       *fetchPipeline    // nil: no follower with a window has used the connection
 	pins           connPins
 	login          login
 	offsets        addedOffsets
@@ -200,8 +201,10 @@ func (c *conn) closeIfIdle(d time.Duration) {
 	})
 }
 
-func (c *conn) hasTooManyCalls() bool {
-	return len(c.waiting) >= c.server.Env.Buggify.Threshold("api/calls-per-conn", maxCallsPerConn)
+func (c *conn) hasTooManyCalls() bool { return len(c.waiting) >= c.server.callsPerConn() }
+
+func (s *Server) callsPerConn() int {
+	return s.Env.Buggify.Threshold("api/calls-per-conn", maxCallsPerConn)
 }
 
 func (c *conn) updateReading() {

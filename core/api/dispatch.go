@@ -3,6 +3,8 @@ package api
 import (
 	"fmt"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/lockstep/lockstep/core/wire"
 )
 
@@ -15,6 +17,9 @@ func (s *Server) served(a wire.API, controllerSide bool) bool {
 // dispatch hands a request to its handler, if this listener serves it.
 func (k *call) dispatch() {
 	key := k.req.Key
+	if k.conn != nil && key != int16(kmsg.Fetch) {
+		k.conn.pipeline.onOtherRequest()
+	}
 	if k.conn != nil && (k.awaitsStart() || !k.conn.isLetIn(k)) {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/internal/fetchwindow"
 	"github.com/lockstep/lockstep/core/replica"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/scheduler"
@@ -45,6 +46,7 @@ type session struct {
 	follower    bool
 	hasLongName bool // see longestTopicName
 	owner       *conn
+	pipeline    *fetchPipeline // nil: its client gets no window
 	parts       replica.Session
 	viewer      viewer // of the last request
 	lastUsed    scheduler.Instant
@@ -137,8 +139,11 @@ func (x *session) isLessWorthThan(y *session) bool {
 func (s *sessions) remove(id int32) {
 	if x := s.byID[id]; x != nil {
 		x.counted().held -= x.parts.Len()
-		x.parts.ActivateAll()
 		delete(s.byID, id)
+		if x.pipeline != nil {
+			x.pipeline.end()
+		}
+		x.parts.ActivateAll()
 	}
 }
 
@@ -159,6 +164,9 @@ func (s *sessions) closed(c *conn) {
 
 // find returns the session that a request continues.
 func (s *sessions) find(req *kmsg.FetchRequest) (*session, *kerr.Error) {
+	if s.buggify.Fires(buggify.SessionEvicted) {
+		s.remove(req.SessionID)
+	}
 	x := s.byID[req.SessionID]
 	switch {
 	case x == nil:
@@ -215,6 +223,7 @@ func fetchEntry(topic string, id [16]byte, p *kmsg.FetchRequestTopicPartition) r
 	coordination, _ := wire.FindCoordination(&p.UnknownTags)
 	return replica.FetchEntry{
 		Coordination:       coordination,
+		Rewinds:            fetchwindow.IsRewind(p),
 		Partition:          event.Partition{Topic: topic, Index: p.Partition},
 		TopicID:            id,
 		Offset:             p.FetchOffset,

@@ -89,6 +89,8 @@ const (
 	TinySlices // a small request takes many turns, as a large one does
 	CheckAgain // the controller checks a request twice, as if the metadata had changed meanwhile
 
+	FollowerRewinds // a follower with several fetches in flight ignores a partition of a response
+
 	NumSites
 )
 
@@ -109,6 +111,7 @@ var names = [NumSites]string{
 	"api/forward-twice",
 	"txn/marker-error",
 	"api/tiny-slices", "controller/check-again",
+	"replica/follower-rewinds",
 }
 
 func (s Site) String() string { return names[s] }

@@ -295,6 +295,11 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "replica.fetch.backoff.ms", Type: Int, Default: "1000", Max: math.MaxInt32, Doc: "Time that a follower waits after a failed fetch."},
 	{Name: "replica.fetch.max.bytes", Type: Int, Default: "1048576", Max: math.MaxInt32, Doc: "Maximum bytes per partition in a follower's fetch."},
 	{Name: "replica.fetch.min.bytes", Type: Int, Default: "1", Max: math.MaxInt32, Doc: "Minimum bytes for which a follower's fetch waits."},
+	{
+		Name: KeyFetchPipelining, Type: Boolean, Default: "true",
+		Doc: "Whether a follower keeps several fetches in flight if its leader is distant or sends " +
+			"large responses. Both brokers need it. false: one fetch at a time, as in Apache Kafka.",
+	},
 	{Name: "replica.fetch.response.max.bytes", Type: Int, Default: "10485760", Max: math.MaxInt32, Doc: "Maximum bytes in the response to a follower's fetch."},
 	{Name: "replica.fetch.wait.max.ms", Type: Int, Default: "500", Max: math.MaxInt32, Doc: "Maximum time that a follower's fetch waits for records."},
 	{Name: "replica.high.watermark.checkpoint.interval.ms", Type: Long, Default: "5000", Min: 1, Max: anyLong, Doc: "Interval at which high watermarks are checkpointed to disk."},

@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep/lockstep/core/internal/freelist"
 	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/wire"
+	"github.com/lockstep/lockstep/scheduler"
 )
 
 // delayedFetch is a fetch request until it is answered: parked while there is nothing to say, then waiting for reads.
@@ -33,6 +34,8 @@ type delayedFetch struct {
 	parked bool
 	woken  bool
 
+	arrivedAt  scheduler.Instant
+	notesOnly  bool // it has no response; see NoteFetch
 	isArriving bool // in its first pass
 	expected   int  // waits that expect a write
 
@@ -49,7 +52,10 @@ func (m *Manager) newFetch(params FetchParams, done func([]wire.FetchPartition, 
 		op.expiry = expiry{pos: notWaiting, onExpire: op.expire}
 		op.onRelease = op.release
 	}
-	op.params, op.done, op.urgent = params, done, false
+	op.params, op.done, op.urgent, op.notesOnly = params, done, false, false
+	if f := params.session; f != nil {
+		f.op = op
+	}
 	return op
 }
 
@@ -157,7 +163,7 @@ func (op *delayedFetch) park() {
 	for i := range op.params.Entries {
 		e := &op.params.Entries[i]
 		p := op.m.byID.get(e.Partition)
-		if w := op.waitAt(p, e.Offset); op.params.isFollower() {
+		if w := op.waitAt(p, e.readsFrom()); op.params.isFollower() {
 			w.heldBack = p.holdsBack(p.lead.follower(op.params.ReplicaID))
 			if p.awaitsRound(&e.Coordination) { // it began while the fetch read a later entry
 				op.wake(true)
@@ -269,6 +275,10 @@ func (op *delayedFetch) maybeAnswer() {
 func (op *delayedFetch) release() {
 	invariant.Check(op.lent, "replica: a fetch was released twice")
 	op.lent = false
+	op.recycle()
+}
+
+func (op *delayedFetch) recycle() {
 	op.drop()
 	clear(op.parts) // they hold on to chunks
 	op.params.Entries, op.params.session = nil, nil

@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -27,6 +28,7 @@ type FetchParams struct {
 	Rack          string       // where the consumer is; empty: not said
 	ByID          bool         // topics are named by id: an entry without a topic is one whose id is not known
 	Entries       []FetchEntry // kept until done has run
+	IsPipelined   bool         // NoteFetch has had the request; see pipelinedfetch.go
 
 	session *SessionFetch // whose Entries these are; nil: the request has no session
 }
@@ -49,6 +51,10 @@ type FetchEntry struct {
 	MaxBytes           int
 	Coordination       wire.Coordination // of a follower
 	Refused            *kerr.Error       // why the partition may not be read by who asks; nil: it may
+	Rewinds            bool              // a follower with a window has ignored what is under way
+
+	sentUpTo int64 // the end of the responses under way; see readsFrom
+	readUpTo int64 // the end of this response, if it has records
 }
 
 // NewFetchEntry is an entry that says nothing of epochs.
@@ -63,13 +69,12 @@ func NewFetchEntry(p event.Partition, offset int64, maxBytes int) FetchEntry {
 // are taken note of, once, when it asks. done may run before Fetch returns. The chunks are valid until release
 // is called, which must happen once, when they are no longer in use.
 func (m *Manager) Fetch(params FetchParams, done func(parts []wire.FetchPartition, release func())) {
-	m.noteRoom(params.ReplicaID, params.Room)
-	op := m.newFetch(params, done)
-	f := params.session
-	if f != nil {
-		f.op, f.session.lastFetch = op, m.loop.Now()
+	op, f := m.newFetch(params, done), params.session
+	if params.IsPipelined {
+		op.read(false)
+	} else {
+		op.arrive(m.loop.Now())
 	}
-	op.read(true)
 	isEmpty := len(params.Entries) == 0 && (f == nil || f.session.Len() == 0)
 	if op.isSatisfied() || max(params.MaxWait, op.remote.wait) <= 0 || isEmpty {
 		op.maybeAnswer()
@@ -77,6 +82,16 @@ func (m *Manager) Fetch(params FetchParams, done func(parts []wire.FetchPartitio
 	}
 	op.drop()
 	op.park()
+}
+
+// arrive is the first pass, which notes a follower's offsets.
+func (op *delayedFetch) arrive(at scheduler.Instant) {
+	op.arrivedAt = at
+	op.m.noteRoom(op.params.ReplicaID, op.params.Room)
+	if f := op.params.session; f != nil {
+		f.session.lastFetch = at
+	}
+	op.read(true)
 }
 
 func (op *delayedFetch) isSatisfied() bool {
@@ -238,8 +253,9 @@ func (op *delayedFetch) readPartition(i int, first bool) error {
 	if f != nil && first {
 		// A coordinator may append, and so move the entries.
 		offset, start, report := e.Offset, e.LogStartOffset, e.Coordination
+		f.noteSent(offset, e.sentUpTo)
 		p.noteStalled(f, op.params.IsStalled)
-		p.onFollowerFetch(f, offset, start, op.params.ReplicaEpoch)
+		p.onFollowerFetch(f, op.arrivedAt, offset, start, op.params.ReplicaEpoch)
 		p.onReport(f, report)
 	}
 	op.describe(part, p)
@@ -288,8 +304,8 @@ func (op *delayedFetch) upTo(p *Partition, part *wire.FetchPartition, from, leo 
 // larger than the limit would otherwise never be read.
 func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 	e := &op.params.Entries[i]
-	room := min(e.MaxBytes, op.params.MaxBytes-op.bytes)
-	if e.Offset >= upTo || room <= 0 && op.bytes > 0 {
+	from, room := e.readsFrom(), min(e.MaxBytes, op.params.MaxBytes-op.bytes)
+	if from >= upTo || room <= 0 && op.bytes > 0 || op.notesOnly {
 		return nil
 	}
 	switch x := op.m.env.Buggify; {
@@ -303,7 +319,7 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 	}
 	p.readPass = op.m.readPass
 	p.checkVisible(&op.params, upTo)
-	read := storage.ReadRequest{Offset: e.Offset, MaxBytes: max(room, 0), UpTo: upTo, MinOneBatch: op.bytes == 0}
+	read := storage.ReadRequest{Offset: from, MaxBytes: max(room, 0), UpTo: upTo, MinOneBatch: op.bytes == 0}
 	read.Verify = op.params.isFollower() || op.params.IsRepair() || p.verifiesFetches()
 	read.ForConsumer = !op.params.isFollower()
 	slice := op.nextSlice()
@@ -356,6 +372,7 @@ var noneAborted = []wire.AbortedTransaction{}
 func (op *delayedFetch) fill(i int, p *Partition, s *Records) {
 	part := &op.parts[i]
 	part.Records, part.RecordsLen = s.Chunks, s.Len
+	op.params.Entries[i].readUpTo = s.NextOffset
 	op.hasRecords = op.hasRecords || s.Len > 0
 	if p.throttled.leading && op.params.isFollower() {
 		op.throttled += s.Len

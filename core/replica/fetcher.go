@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
+	"github.com/lockstep/lockstep/core/internal/fetchwindow"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/network"
 	"github.com/lockstep/lockstep/scheduler"
@@ -14,8 +15,9 @@ import (
 
 const fetchVersion = 17
 
-// fetcher fetches all partitions that one other broker leads, with one request under way at a time. The next is sent
-// when what the last one brought is written, so that it says how far we are.
+// fetcher fetches all partitions that one other broker leads. It sends a request when the records
+// of a response are written, so that the request has the logs' new ends. One request is in
+// flight, unless the leader offers a window: see pipeline.go.
 type fetcher struct {
 	m      *Manager
 	leader int32
@@ -31,18 +33,24 @@ type fetcher struct {
 	members   int // partitions in the session
 	req       kmsg.FetchRequest
 
-	inFlight  bool
-	writing   int // appends under way
+	requests int64     // counts those that were sent, and so numbers them
+	offered  int       // the window in the last response
+	pipeline *pipeline // nil: one request at a time
+
+	inFlight  bool // without a pipeline
 	scheduled bool
 	backoff   scheduler.Timer
 	backing   bool // off, after a request failed as a whole
 	stopped   bool
 	hasFailed bool // the last fetch got no response
 
-	isThrottled bool // at the last request
+	isThrottled bool              // at the last request
+	singleUntil scheduler.Instant // see noteThrottled
 
-	response     *network.Frame // see keep
-	reportedSize int            // see reportLarge
+	unwritten    []unwritten  // oldest first; see keep
+	settled      int64        // counts the responses before those
+	writesFor    network.Addr // that the lane was told of with SetWriting; empty: none
+	reportedSize int          // see reportLarge
 
 	// Bound once, so that a request allocates no closure.
 	onTurnEnd func()
@@ -91,7 +99,7 @@ func (f *fetcher) updateAddr() {
 	}
 	if addr != f.addr {
 		f.addr = addr
-		f.session.restart()
+		f.restartSession()
 		f.schedule()
 	}
 }
@@ -102,6 +110,7 @@ func (f *fetcher) add(p *Partition) {
 	p.assert(f.leader != f.m.cfg.NodeID, "the replica follows itself")
 	f.forgetOutage()
 	w.fetcher, w.state, w.inSession, w.dirty = f, fetching, false, false
+	w.awaited = noFrontier
 	f.byTopicID[p.key()] = w
 	w.activeAt, f.active = len(f.active), append(f.active, w)
 	f.touch(w)
@@ -142,13 +151,24 @@ func (f *fetcher) touch(w *following) {
 
 // schedule has the next request sent at the end of the turn, so that all that changes in it is in one request.
 func (f *fetcher) schedule() {
-	if !f.scheduled && !f.stopped && f.isIdle() {
+	if !f.scheduled && !f.stopped && f.maySend() {
 		f.scheduled = true
 		f.m.loop.Defer(f.onTurnEnd)
 	}
 }
 
-func (f *fetcher) isIdle() bool { return !f.inFlight && f.writing == 0 && !f.backing && f.addr != "" }
+func (f *fetcher) maySend() bool {
+	if f.pipeline != nil {
+		return f.pipeline.hasRoom()
+	}
+	return !f.inFlight && len(f.unwritten) == 0 && !f.backing && f.addr != ""
+}
+
+// restartSession makes the next request a full one.
+func (f *fetcher) restartSession() {
+	f.session.restart()
+	f.pipeline, f.offered = nil, 0
+}
 
 func (f *fetcher) stop() {
 	f.stopped = true
@@ -159,30 +179,61 @@ func (f *fetcher) stop() {
 
 func (f *fetcher) send() {
 	f.scheduled = false
-	if f.stopped || !f.isIdle() || !f.m.mayFetch() {
+	if f.stopped || !f.maySend() || !f.m.mayFetch() {
 		return
 	}
-	f.build()
-	if f.m.env.Buggify.Costly() {
-		f.checkSession()
+	if f.m.env.Buggify.Fires(buggify.SessionReset) {
+		f.restartSession()
 	}
-	if f.members == 0 { // nothing to fetch; touch will tell
-		f.session.restart()
-		return
+	f.repeatDropped()
+	f.takeOffer()
+	for f.maySend() {
+		f.build()
+		if f.m.env.Buggify.Costly() {
+			f.checkSession()
+		}
+		if f.members == 0 { // nothing to fetch; touch will tell
+			f.endSession()
+			return
+		}
+		if f.pipeline != nil && f.mustBeSingle() {
+			f.restartSession()
+			continue
+		}
+		f.transmit()
 	}
-	f.inFlight = true
+}
+
+// endSession leaves a pipeline to its leader, which ends an empty session. Until then the responses
+// may have records of throttled partitions; see takesRecords.
+func (f *fetcher) endSession() {
+	if f.pipeline == nil {
+		f.restartSession()
+	} else if len(f.req.ForgottenTopics) > 0 {
+		f.transmit()
+	}
+}
+
+func (f *fetcher) transmit() {
+	f.requests++
 	f.req.UnknownTags = kmsg.Tags{} // the last request's
 	f.markStalled()
 	f.reportRoom()
+	if p := f.pipeline; p != nil {
+		fetchwindow.MarkRequest(&f.req, p.window)
+		f.session.epoch = nextSessionEpoch(f.session.epoch)
+		f.lane.Send(f.addr, &f.req, f.m.cfg.FetchTimeout, p.onDone)
+		return
+	}
+	if f.session.isFull() && f.m.cfg.Pipelining {
+		fetchwindow.MarkRequest(&f.req, 0)
+	}
+	f.inFlight = true
 	f.lane.Send(f.addr, &f.req, f.m.cfg.FetchTimeout, f.onAnswer)
 }
 
 // build makes f.req: everything, or what changed since the last request of the session.
 func (f *fetcher) build() {
-	if f.m.env.Buggify.Fires(buggify.SessionReset) {
-		f.session.restart()
-	}
-	f.repeatDropped()
 	if f.session.isFull() {
 		f.startOver()
 	}
@@ -210,10 +261,12 @@ func (f *fetcher) build() {
 //  1. Leader A responds with a new log start, and the response is slow.
 //  2. A is elected again, so the follower ignores that response.
 //  3. No record follows. The follower keeps the deleted records, and A waits for it forever.
+//
+// A pipeline rewinds such a partition instead, which has the same effect.
 func (f *fetcher) repeatDropped() {
 	for _, key := range f.dropped {
-		if w := f.byTopicID[key]; w != nil && w.isReady() {
-			f.session.restart()
+		if w := f.byTopicID[key]; w != nil && w.isReady() && f.pipeline == nil {
+			f.restartSession()
 		}
 	}
 	f.dropped = f.dropped[:0]
@@ -238,15 +291,23 @@ func (f *fetcher) startOver() {
 // include names w in the request if the session does not know where it is, and drops it from the session if it
 // cannot be fetched: the leader would report its error again and again, and at once.
 func (f *fetcher) include(w *following) {
-	if !w.isReady() {
+	isContinued := f.pipeline != nil && w.inSession && w.isFetching() && w.isContinued()
+	if !isContinued && !w.isReady() {
 		f.leave(w)
 		return
 	}
-	at := w.position()
-	if w.inSession && w.sent == at {
+	at, rewinds := w.position(), f.pipeline != nil && !isContinued
+	if w.inSession && w.sent == at && !rewinds {
 		return
 	}
+	f.noteThrottled(w)
 	p := kmsg.NewFetchRequestTopicPartition()
+	if rewinds {
+		fetchwindow.MarkRewind(&p)
+	}
+	if !isContinued {
+		w.awaited, w.rewoundIn = w.frontier(), f.requests+1
+	}
 	if at.report.IsSet && (!w.inSession || w.sent.report != at.report) {
 		p.UnknownTags.Set(wire.CoordinationTag, at.report.Append(nil))
 	}
@@ -254,7 +315,7 @@ func (f *fetcher) include(w *following) {
 		w.inSession = true
 		f.members++
 	}
-	w.sent = at
+	w.sent, w.sentIn = at, f.requests+1
 	p.Partition, p.PartitionMaxBytes = w.p.id.Index, f.m.cfg.FetchPartitionMaxBytes
 	p.FetchOffset, p.LogStartOffset = at.offset, at.logStartOffset
 	p.CurrentLeaderEpoch, p.LastFetchedEpoch = at.leaderEpoch, at.lastFetchedEpoch
@@ -306,6 +367,11 @@ func (f *fetcher) forget() {
 func (f *fetcher) onResponse(r *wire.Response, err error) {
 	f.assert(f.inFlight, "a response has no request")
 	f.inFlight = false
+	f.take(r, err)
+}
+
+// take handles a response of the current session.
+func (f *fetcher) take(r *wire.Response, err error) {
 	if f.stopped {
 		r.Release()
 		return
@@ -316,7 +382,7 @@ func (f *fetcher) onResponse(r *wire.Response, err error) {
 		return
 	}
 	body := r.Body.(*kmsg.FetchResponse)
-	if f.session.onResponse(body.ErrorCode, body.SessionID) {
+	if f.advanceSession(body) {
 		f.keep(r.Frame())
 		f.deliver(body, r.Frame())
 		f.settle()
@@ -332,7 +398,23 @@ func (f *fetcher) onResponse(r *wire.Response, err error) {
 	r.Recycle()
 }
 
+// advanceSession returns false if the leader has rejected the request as a whole.
+func (f *fetcher) advanceSession(body *kmsg.FetchResponse) bool {
+	if f.pipeline != nil && body.ErrorCode == 0 {
+		return true // the epoch has advanced with each request
+	}
+	f.pipeline, f.offered = nil, 0
+	if tag := fetchwindow.ResponseOf(body); tag != nil && f.m.cfg.Pipelining {
+		f.offered = tag.Window()
+	}
+	return f.session.onResponse(body.ErrorCode, body.SessionID)
+}
+
 func (f *fetcher) deliver(body *kmsg.FetchResponse, frame *network.Frame) {
+	if f.pipeline != nil {
+		f.pipeline.deliver(body, frame)
+		return
+	}
 	for t := range body.Topics {
 		topic := &body.Topics[t]
 		for i := range topic.Partitions {
@@ -370,7 +452,7 @@ func isSessionError(code int16) bool {
 func (f *fetcher) onFailure() { f.backOff(f.m.cfg.FetchBackoff) }
 
 func (f *fetcher) backOff(wait time.Duration) {
-	f.session.restart()
+	f.restartSession()
 	f.backing = true
 	if f.backoff == nil {
 		f.backoff = f.m.loop.AfterFunc(wait, f.onBackoff)
@@ -381,13 +463,5 @@ func (f *fetcher) backOff(wait time.Duration) {
 
 func (f *fetcher) onBackoff() {
 	f.backing = false
-	f.schedule()
-}
-
-// onWritten notes the end of an append.
-func (f *fetcher) onWritten() {
-	f.assert(f.writing > 0, "an append ends twice")
-	f.writing--
-	f.settle()
 	f.schedule()
 }

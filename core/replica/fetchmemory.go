@@ -2,13 +2,15 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/network"
 )
 
 // The responses of all leaders count in one share of the memory budget, from their arrival until
-// their records are written.
+// their records are written. If several are in flight, the leader keeps their sum within MaxBytes
+// and one batch.
 
 // minFetchBytes is what a fetcher may always request.
 const minFetchBytes = 64 << 10
@@ -29,26 +31,60 @@ func (f *fetcher) maxBytes() int32 {
 	return int32(min(int64(configured), max(share/2/int64(max(leaders, 1)), minFetchBytes)))
 }
 
+// unwritten is a response whose records are being written.
+type unwritten struct {
+	frame   *network.Frame // may be nil
+	appends int            // under way
+}
+
 // keep holds a response until settle.
 func (f *fetcher) keep(response *network.Frame) {
-	f.assert(f.response == nil, "a response arrives before the last one is written")
+	f.assert(len(f.unwritten) == 0 || f.pipeline != nil,
+		"a response arrives before the last one is written")
+	f.unwritten = append(f.unwritten, unwritten{frame: response})
+	if f.pipeline != nil && f.writesFor == "" {
+		f.writesFor = f.addr
+		f.lane.SetWriting(f.addr, true)
+	}
 	if response == nil {
 		return
 	}
 	response.Retain()
-	f.response = response
 	if limit := f.m.env.Memory.LargestRequest; limit > 0 && int64(len(response.Bytes)) > limit {
 		f.reportLarge(len(response.Bytes), limit)
 	}
 }
 
-// settle returns the memory of the last response to the share, once its records are written. The
-// logs count what they keep of it.
+// beginWrite counts an append of the newest response, and returns the number of that response.
+func (f *fetcher) beginWrite() (response int64) {
+	newest := len(f.unwritten) - 1
+	f.unwritten[newest].appends++
+	return f.settled + int64(newest)
+}
+
+// onWritten notes the end of an append.
+func (f *fetcher) onWritten(response int64) {
+	r := &f.unwritten[response-f.settled]
+	f.assert(r.appends > 0, "an append ends twice")
+	r.appends--
+	f.settle()
+	f.schedule()
+}
+
+// settle returns the memory of the oldest responses to the share, once their records are written.
+// The logs count what they keep of it.
 func (f *fetcher) settle() {
-	if f.response != nil && f.writing == 0 {
-		f.response.Settle()
-		f.response.Release()
-		f.response = nil
+	for len(f.unwritten) > 0 && f.unwritten[0].appends == 0 {
+		if frame := f.unwritten[0].frame; frame != nil {
+			frame.Settle()
+			frame.Release()
+		}
+		f.unwritten = slices.Delete(f.unwritten, 0, 1)
+		f.settled++
+	}
+	if len(f.unwritten) == 0 && f.writesFor != "" {
+		f.lane.SetWriting(f.writesFor, false)
+		f.writesFor = ""
 	}
 }
 

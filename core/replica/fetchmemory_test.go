@@ -32,11 +32,11 @@ func TestLeadersResponseCountsUntilItsRecordsAreWritten(t *testing.T) {
 	response := network.NewFrame(nil, nil) // its first reference stands for the log's
 	response.Charge(account, 1, 0)
 	f.keep(response)
-	f.writing = 2
-	if f.onWritten(); account.settled {
+	first, second := f.beginWrite(), f.beginWrite()
+	if f.onWritten(first); account.settled {
 		t.Error("the response is settled during a write")
 	}
-	if f.onWritten(); !account.settled {
+	if f.onWritten(second); !account.settled {
 		t.Error("the response is not settled after the last write")
 	}
 }

@@ -22,6 +22,7 @@ type followState int8
 const (
 	fetching  followState = iota
 	delayed               // backs off after an error
+	heldBack              // the follower's throttle is exceeded
 	resetting             // asks the leader where its log begins and ends
 	fenced                // the leader knows a newer epoch: waits for metadata
 )
@@ -39,6 +40,10 @@ type following struct {
 	// What the session with the leader has of this partition.
 	inSession bool
 	sent      fetchPosition
+	// awaited is the end of the log after the last response. The leader's next one continues there.
+	awaited frontier
+	// The numbers of the last requests that have had sent, and that have set awaited.
+	sentIn, rewoundIn int64
 
 	leaderHW int64 // from the last answer
 	// leaderLogStart is from the last response too. It may lie within records that are being written.
@@ -108,10 +113,14 @@ func (p *Partition) becomeFollower(reg *metadata.Partition) {
 // isReady reports whether the partition may be fetched now. Its log must be quiet: what this broker accepted as
 // leader and is still writing would be overtaken.
 func (f *following) isReady() bool {
-	p := f.p
-	return f.state == fetching && !f.copy.IsRunning && !p.held && p.isOnline() &&
-		p.log.NextOffset() == p.log.LogEndOffset()
+	return f.isFetching() && f.isWritten()
 }
+
+func (f *following) isFetching() bool { return f.state == fetching && f.isUsable() }
+
+func (f *following) isUsable() bool { return !f.copy.IsRunning && !f.p.held && f.p.isOnline() }
+
+func (f *following) isWritten() bool { return f.p.log.NextOffset() == f.p.log.LogEndOffset() }
 
 // position is where to go on. The last fetched epoch always comes from the log: remembered from the last response it would
 // be lost by an empty one, and the divergence that shows later would go unseen (KAFKA-15510). A log that retention emptied has it
@@ -119,14 +128,17 @@ func (f *following) isReady() bool {
 func (f *following) position() fetchPosition {
 	log := f.p.log
 	end := log.LogEndOffset()
-	at := fetchPosition{
+	return fetchPosition{
 		offset: end, logStartOffset: log.LogStartOffset(), leaderEpoch: f.p.leaderEpoch,
-		lastFetchedEpoch: log.EpochAt(end - 1), report: f.report(),
+		lastFetchedEpoch: f.lastEpochAt(end), report: f.report(),
 	}
+}
+
+func (f *following) lastEpochAt(end int64) int32 {
 	if end == f.checkedEnd {
-		at.lastFetchedEpoch = noEpoch
+		return noEpoch
 	}
-	return at
+	return f.p.log.EpochAt(end - 1)
 }
 
 // changed has the fetcher look at the partition before its next request.
@@ -142,13 +154,13 @@ const newsDelay = 20 * time.Millisecond
 
 // delay takes the partition out of the fetches for a while; the leader's other partitions go on.
 func (f *following) delay(d time.Duration) {
-	f.pause(d)
+	f.pause(delayed, d)
 	f.changed()
 }
 
 // pause is delay for the fetcher itself, which need not be told.
-func (f *following) pause(d time.Duration) {
-	f.state = delayed
+func (f *following) pause(state followState, d time.Duration) {
+	f.state = state
 	f.p.m.purgatory.remove(&f.expiry)
 	f.p.m.purgatory.add(&f.expiry, d)
 }
@@ -201,20 +213,37 @@ func (f *following) onAnswer(a *kmsg.FetchResponseTopicPartition, frame *network
 	switch {
 	case a.ErrorCode != 0:
 		f.onError(a.ErrorCode)
-	case a.DivergingEpoch.EndOffset >= 0 && a.DivergingEpoch.Epoch >= 0:
+	case isDivergent(a):
 		f.truncate(wire.EpochEnd{Epoch: a.DivergingEpoch.Epoch, EndOffset: a.DivergingEpoch.EndOffset}, a.LogStartOffset)
-	case f.onCoordination(a):
-		f.leaderLogStart = a.LogStartOffset
-		if p.m.env.Buggify.Fires(buggify.FollowerHWLate) {
-			f.fetcher.session.restart() // whose answer tells it again
-		} else {
-			f.leaderHW = a.HighWatermark
-		}
-		if len(a.RecordBatches) > 0 {
-			f.appendValid(upToEpoch(a.RecordBatches, p.leaderEpoch), a.HighWatermark, frame)
-		}
-		f.onProgress(a.LogStartOffset)
+	default:
+		f.onRecords(a, false, frame)
 	}
+}
+
+func isDivergent(a *kmsg.FetchResponseTopicPartition) bool {
+	return a.DivergingEpoch.EndOffset >= 0 && a.DivergingEpoch.Epoch >= 0
+}
+
+// onRecords takes a result without an error or a divergence, and reports whether it has used its
+// offsets. isValidated is true if the leader is known to validate what it reads from its disk.
+func (f *following) onRecords(
+	a *kmsg.FetchResponseTopicPartition, isValidated bool, frame *network.Frame,
+) bool {
+	p := f.p
+	if !f.onCoordination(a) {
+		return false
+	}
+	f.leaderLogStart = a.LogStartOffset
+	if p.m.env.Buggify.Fires(buggify.FollowerHWLate) {
+		f.fetcher.restartSession() // whose answer tells it again
+	} else {
+		f.leaderHW = a.HighWatermark
+	}
+	if len(a.RecordBatches) > 0 {
+		f.appendValid(upToEpoch(a.RecordBatches, p.leaderEpoch), a.HighWatermark, isValidated, frame)
+	}
+	f.onProgress(a.LogStartOffset)
+	return true
 }
 
 // upToEpoch cuts off the batches of a later epoch than the fetch was made in: the leader may have been ousted, have truncated and
@@ -243,19 +272,19 @@ func (f *following) append(batches []byte, frame *network.Frame) {
 		f.p.m.throttles.follower.Record(f.p.m.loop.Now(), len(batches))
 	}
 	a := f.p.m.newFollowerAppend(f)
-	a.fetcher.writing++
 	_, err := f.p.log.AppendAsFollower(batches, frame, a.onWritten)
 	if err == storage.ErrUnexpectedOffset && f.startWithin(batches) {
 		_, err = f.p.log.AppendAsFollower(batches, frame, a.onWritten)
 	}
-	if err != nil {
-		a.fetcher.writing--
-		a.free()
-		if err == storage.ErrEpochOutOfOrder {
-			f.dropLastEpoch()
-		}
-		f.reject(err)
+	if err == nil {
+		a.response = a.fetcher.beginWrite()
+		return
 	}
+	a.free()
+	if err == storage.ErrEpochOutOfOrder && f.isWritten() {
+		f.dropLastEpoch()
+	}
+	f.reject(err)
 }
 
 // startWithin has the log begin where the first of the batches does, if the log is empty and begins

@@ -4,6 +4,7 @@ package replica
 type followerAppend struct {
 	f         *following
 	fetcher   *fetcher
+	response  int64       // see beginWrite
 	epoch     int32       // the leader epoch
 	onWritten func(error) // written, bound once
 }
@@ -27,9 +28,9 @@ func (a *followerAppend) free() {
 }
 
 func (a *followerAppend) written(err error) {
-	f, fetcher, epoch := a.f, a.fetcher, a.epoch
+	f, fetcher, response, epoch := a.f, a.fetcher, a.response, a.epoch
 	a.free()
-	fetcher.onWritten()
+	fetcher.onWritten(response)
 	if p := f.p; err == nil && !p.IsLeader() && p.leaderEpoch == epoch && p.isOnline() {
 		f.onProgress(f.leaderLogStart)
 	} else { // the leader will not send its offsets again in this session

@@ -8,7 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
-// A follower has one fetch under way to each leader, and adds a partition only to the next one. If
+// A follower adds a partition only to its next fetch, which it sends after a response. If
 // the leader's other partitions are idle, a newly elected leader thus commits nothing for up to
 // replica.fetch.wait.max.ms. With fast fail-over it keeps followers' fetches short for a moment.
 

@@ -52,11 +52,15 @@ func TestCorruptStateBreaksAnInvariant(t *testing.T) {
 		"the leader truncates":    func(l, _ *Partition) { l.follow.truncateTo(0) },
 		"handles a fetch error":   func(_, f *Partition) { f.follow.state = fenced; f.follow.onError(1) },
 
-		"two fetchers":      func(_, f *Partition) { f.m.follow(f, 3) },
-		"follows itself":    func(l, _ *Partition) { l.m.follow(l, 1) },
-		"append ends twice": func(l, _ *Partition) { newFetcher(l.m, 2).onWritten() },
-		"has no request":    func(l, _ *Partition) { newFetcher(l.m, 2).onResponse(nil, nil) },
-		"leaves an empty":   func(_, f *Partition) { f.follow.fetcher.members = 0; f.onShutdown() },
+		"two fetchers":   func(_, f *Partition) { f.m.follow(f, 3) },
+		"follows itself": func(l, _ *Partition) { l.m.follow(l, 1) },
+		"append ends twice": func(l, _ *Partition) {
+			f := newFetcher(l.m, 2)
+			f.keep(nil)
+			f.onWritten(0)
+		},
+		"has no request":  func(l, _ *Partition) { newFetcher(l.m, 2).onResponse(nil, nil) },
+		"leaves an empty": func(_, f *Partition) { f.follow.fetcher.members = 0; f.onShutdown() },
 		"has miscounted": func(_, f *Partition) {
 			f.follow.fetcher.members++
 			f.follow.fetcher.checkSession()

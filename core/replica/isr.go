@@ -29,6 +29,7 @@ type follower struct {
 	lastFetchLeaderLEO int64 // the leader's log end offset at the previous fetch
 	lastFetch          scheduler.Instant
 	lastCaughtUp       scheduler.Instant // the latest instant whose log end offset at the leader it has reached
+	underWay           pastEnd           // see noteSent
 
 	report      wire.Coordination // of its last fetch
 	hasReported bool              // it has fetched, with or without that tag
@@ -36,6 +37,13 @@ type follower struct {
 	isStalled    bool // by its last fetch; see mayJoin
 	inMaximalISR bool // cached from the ISR state
 	eligible     bool // cached from metadata: unfenced, not shutting down, broker epoch as it fetched with (KIP-841, KIP-903)
+}
+
+// pastEnd is the leader's log end offset at an instant.
+type pastEnd struct {
+	offset int64
+	at     scheduler.Instant
+	isSet  bool
 }
 
 func newFollower(id int32) follower {
@@ -65,6 +73,7 @@ func (f *follower) reset(now scheduler.Instant, inISR bool) {
 func (f *follower) setInMaximalISR(isMember bool) {
 	if f.inMaximalISR && !isMember {
 		f.lastCaughtUp, f.lastFetch = never, never // fetched would restore one from the other
+		f.underWay = pastEnd{}
 	}
 	f.inMaximalISR = isMember
 }
@@ -84,6 +93,22 @@ func (f *follower) fetched(now scheduler.Instant, offset, logStartOffset, leader
 	f.logEndOffset, f.logStartOffset = offset, logStartOffset
 	f.lastFetchLeaderLEO = max(f.lastFetchLeaderLEO, leaderLEO)
 	f.lastFetch = now
+}
+
+// noteSent precedes fetched, and extends its rule to a follower with several fetches in flight. If
+// the leader has sent all that it had at the previous fetch, the follower was caught up then, once
+// it acknowledges that.
+//
+// Counter-example to the rule of fetched alone: a fetch acknowledges the records of a round trip
+// ago, but the previous fetch is only a sixteenth of a round trip old. Every follower of a busy
+// partition would leave the ISR.
+func (f *follower) noteSent(offset, sentUpTo int64) {
+	if w := f.underWay; w.isSet && offset >= w.offset {
+		f.lastCaughtUp, f.underWay = max(f.lastCaughtUp, w.at), pastEnd{}
+	}
+	if end := f.lastFetchLeaderLEO; !f.underWay.isSet && offset < end && end <= sentUpTo {
+		f.underWay = pastEnd{end, f.lastFetch, true}
+	}
 }
 
 // isCaughtUp reports whether the follower is at the leader's end or was within the last lagMax.

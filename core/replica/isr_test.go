@@ -153,3 +153,21 @@ func TestAFollowerThatLeftTheISRMustCatchUpAgain(t *testing.T) {
 		t.Error("a fetch at the end of the previous fetch does not count as caught up")
 	}
 }
+
+func TestFollowerWithAWindowIsCaughtUpWhenItAcknowledgesAnEndThatWasSent(t *testing.T) {
+	const window = 16
+	for _, unsent := range []int64{0, 5} { // records that the leader's responses lag behind its log
+		f, now := newFollower(2), scheduler.Instant(0)
+		for leo := int64(100); leo < 200; leo++ {
+			now = now.Add(time.Millisecond)
+			f.noteSent(leo-window, leo-1-unsent)
+			f.fetched(now, leo-window, 0, leo)
+			if f.lastCaughtUp > now.Add(-window*time.Millisecond) {
+				t.Fatalf("at %d it counts as caught up with records that it lacks", leo)
+			}
+		}
+		if got := f.isCaughtUp(200, now, 2*window*time.Millisecond); got != (unsent == 0) {
+			t.Errorf("with %d unsent records, caught up is %t", unsent, got)
+		}
+	}
+}

@@ -178,7 +178,9 @@ func (p *Partition) onAppended() {
 //
 // That the offset diverges must be known before: a rejoining old leader whose log is longer than ours fetches at its own
 // end; to count that offset would commit records that it is about to truncate (KAFKA-13141).
-func (p *Partition) onFollowerFetch(f *follower, offset, logStartOffset, brokerEpoch int64) {
+func (p *Partition) onFollowerFetch(
+	f *follower, at scheduler.Instant, offset, logStartOffset, brokerEpoch int64,
+) {
 	if !f.isAt(offset, logStartOffset, brokerEpoch) {
 		p.activateIdle()
 	}
@@ -187,7 +189,7 @@ func (p *Partition) onFollowerFetch(f *follower, offset, logStartOffset, brokerE
 		f.eligible = p.mayJoin(f)
 	}
 	moved, started := f.logEndOffset != offset, f.logStartOffset != logStartOffset
-	f.fetched(p.m.loop.Now(), offset, logStartOffset, p.log.LogEndOffset())
+	f.fetched(at, offset, logStartOffset, p.log.LogEndOffset())
 	p.maybeExpandISR(f)
 	if started {
 		p.checkDeletions()

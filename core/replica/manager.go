@@ -67,6 +67,7 @@ type Config struct {
 	VerifiesFetches func(topic string) bool
 	CutOffHandOver  bool // leader.cut.off.handover.enable: see mayJoin
 	Coordination    bool // replica.coordination.enable: see coordination.go
+	Pipelining      bool // replica.fetch.pipelining.enable: see pipeline.go
 
 	// IsBehind reports whether newer metadata is committed than was applied here. Nil: never.
 	IsBehind func() bool

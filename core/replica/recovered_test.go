@@ -33,7 +33,7 @@ func TestARejectedExpansionDoesNotReplaceTheReportOfARecovery(t *testing.T) {
 	}
 	c.until("broker 2 leads", func() bool { return n.partition().IsLeader() })
 	p := n.partition()
-	p.onFollowerFetch(p.lead.follower(3), n.leo(), 0, 1) // during the flush
+	p.onFollowerFetch(p.lead.follower(3), c.world.Now(), n.leo(), 0, 1) // during the flush
 	c.apply(&metadata.RegisterBrokerRecord{BrokerID: 3, BrokerEpoch: 2, IncarnationID: [16]byte{2}})
 	c.until("the leader has recovered", func() bool { return !c.partitionImage().Recovering })
 	if n.count(event.IsrRejected) != 1 {

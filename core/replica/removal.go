@@ -76,6 +76,9 @@ func (p *Partition) RemovalsWait() bool {
 func (f *following) takeRemovable(offset, leaderLogStart int64) bool {
 	p, end := f.p, f.p.log.LogEndOffset()
 	if offset > end && end > p.log.LogStartOffset() && p.isOutOfSync() && f.mayNeedRemoved(offset) {
+		if !f.isWritten() {
+			return false // the follower rewinds, and gets the offset again
+		}
 		wasAllRemote := p.isAllRemote()
 		err := f.restart(restart{why: removalsMissed, at: logOffset(leaderLogStart), unsaved: 0})
 		if err == nil && wasAllRemote {

@@ -19,6 +19,8 @@ type SessionFetch struct {
 	session  *Session
 	op       *delayedFetch
 	unsorted bool
+
+	isPipelined bool
 }
 
 // reader is the part of a request on which the result of each partition depends.
@@ -41,6 +43,10 @@ func (f *SessionFetch) Begin(s *Session, p *FetchParams, nameOf func([16]byte) s
 	}
 	f.session, s.current, p.session = s, f, f
 	f.members = append(f.members[:0], s.members[:s.active]...)
+	f.isPipelined = p.IsPipelined
+	if f.isPipelined {
+		f.members = slices.DeleteFunc(f.members, func(x *member) bool { return x.sent.isSuspended })
+	}
 	slices.SortFunc(f.members, func(a, b *member) int { return cmp.Compare(a.rank, b.rank) })
 	clear(f.Entries)
 	f.Entries = f.Entries[:0]
@@ -48,7 +54,7 @@ func (f *SessionFetch) Begin(s *Session, p *FetchParams, nameOf func([16]byte) s
 		if p.ByID && x.entry.Partition.Topic == "" {
 			x.entry.Partition.Topic = nameOf(x.entry.TopicID)
 		}
-		f.Entries = append(f.Entries, x.entry)
+		f.Entries = append(f.Entries, x.entryFor(f.isPipelined))
 	}
 }
 
@@ -63,6 +69,9 @@ func (f *SessionFetch) Respond(i int, r *wire.FetchPartition) (hasNews bool) {
 	hasNews = !isPlain || !x.isKnown ||
 		r.HighWatermark != x.highWatermark || r.LogStartOffset != x.logStartOffset
 	x.isKnown, x.highWatermark, x.logStartOffset = isValid, r.HighWatermark, r.LogStartOffset
+	if f.isPipelined {
+		f.noteSent(i, r, isValid)
+	}
 	switch {
 	case s.current != f:
 		x.activate() // this result may overwrite that of a later request
@@ -93,9 +102,10 @@ func (f *SessionFetch) join(x *member, p *Partition) {
 	if op == nil || !op.parked && !op.isArriving {
 		return
 	}
-	f.members, f.Entries, f.unsorted = append(f.members, x), append(f.Entries, x.entry), true
+	e := x.entryFor(f.isPipelined)
+	f.members, f.Entries, f.unsorted = append(f.members, x), append(f.Entries, e), true
 	if op.params.Entries = f.Entries; op.parked {
-		op.waitAt(p, x.entry.Offset)
+		op.waitAt(p, e.readsFrom())
 	}
 }
 

@@ -47,6 +47,7 @@ type member struct {
 	// What the client has from earlier responses.
 	isKnown                       bool
 	highWatermark, logStartOffset int64
+	sent                          underWay
 
 	idleAt   *Partition // nil: active
 	idleSlot int        // in idleAt.idle
@@ -73,6 +74,9 @@ func (s *Session) Put(e FetchEntry) {
 	x.activate()
 	if !e.Coordination.IsSet { // a follower sends it only when it changes
 		e.Coordination = x.entry.Coordination
+	}
+	if e.Rewinds {
+		x.isKnown, x.sent = false, underWay{}
 	}
 	x.entry = e
 }

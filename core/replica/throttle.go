@@ -34,16 +34,23 @@ func Unthrottled() ThrottleConfig {
 }
 
 // throttles are what this broker has replicated lately, with the limits.
-type throttles struct{ leader, follower, logDirs *quota.Replication }
+type throttles struct {
+	leader, follower, logDirs *quota.Replication
+	followerLimit             int64 // in bytes per second
+}
 
 func newThrottles(cfg ThrottleConfig) throttles {
-	return throttles{quota.NewReplication(cfg.Replicas), quota.NewReplication(cfg.Replicas), quota.NewReplication(cfg.LogDirs)}
+	return throttles{
+		leader: quota.NewReplication(cfg.Replicas), follower: quota.NewReplication(cfg.Replicas),
+		logDirs: quota.NewReplication(cfg.LogDirs),
+	}
 }
 
 func (t *throttles) configure(cfg ThrottleConfig) {
 	leader, follower, logDirs := cfg.Rates()
 	t.leader.SetLimit(leader)
 	t.follower.SetLimit(follower)
+	t.followerLimit = follower
 	t.logDirs.SetLimit(logDirs)
 }
 
@@ -82,17 +89,30 @@ func (f *fetcher) holdBack() {
 		return
 	}
 	for _, w := range candidates {
-		if w.p.throttled.following && w.isReady() && !w.isInSync() {
+		if w.p.throttled.following && w.isFetching() && !w.isInSync() {
 			w.p.emit(event.ReplicaThrottled, m.cfg.NodeID, w.p.log.LogEndOffset(), "follower")
-			w.pause(m.cfg.FetchBackoff)
+			w.pause(heldBack, m.cfg.FetchBackoff)
 			f.leave(w)
 		}
 	}
 }
 
+// singleFor is how long a fetcher takes no window after it has fetched under a low throttle.
+const singleFor = time.Minute
+
+// noteThrottled takes a partition of the next request. The leader does not know the follower's
+// throttle, and fills a window at once. That must not exceed the throttle by more than a second.
+func (f *fetcher) noteThrottled(w *following) {
+	if w.p.throttled.following && f.m.throttles.followerLimit < int64(f.req.MaxBytes) && !w.isInSync() {
+		f.singleUntil = f.m.loop.Now().Add(singleFor)
+	}
+}
+
+func (f *fetcher) mustBeSingle() bool { return f.m.loop.Now() < f.singleUntil }
+
 // isInSync reports whether the replica has all that is committed, as far as this broker knows. Kafka asks the leader's last answer alone; a
 // leader that is new has given none, and would have to wait for a member of the ISR.
 func (f *following) isInSync() bool {
 	p := f.p
-	return slices.Contains(p.reg.ISR, p.m.cfg.NodeID) || f.leaderHW != unknownOffset && p.log.LogEndOffset() >= f.leaderHW
+	return slices.Contains(p.reg.ISR, p.m.cfg.NodeID) || f.leaderHW != unknownOffset && p.log.NextOffset() >= f.leaderHW
 }

@@ -24,8 +24,8 @@ func (p *Partition) useLog(l *storage.Log) {
 
 // expectWrite has the followers' parked fetches wait for the write of a batch that was appended.
 //
-// A follower does not fetch during its fsyncs. If the first write of a request for several
-// partitions ended the fetch, the other partitions would wait for the follower's next fsync.
+// If the first write of a request for several partitions ended the fetch, the other partitions
+// would wait for the follower's next fsync.
 func (p *Partition) expectWrite() {
 	if !p.log.OverlapsSyncs() {
 		return

@@ -17,13 +17,17 @@ import (
 
 // appendValid appends the batches of a response up to the leader's epoch. Those below the leader's
 // high watermark may have been on its disk for long.
-func (f *following) appendValid(batches []byte, highWatermark int64, frame *network.Frame) {
+func (f *following) appendValid(
+	batches []byte, highWatermark int64, isValidated bool, frame *network.Frame,
+) {
 	switch {
-	case f.sent.offset >= highWatermark:
+	case f.awaited.offset >= highWatermark:
 		f.append(batches, frame)
 	case len(batches) == 0:
 		f.reject(fmt.Errorf("%w: a committed batch has a later epoch than the leader's %d",
 			storage.ErrEpochOutOfOrder, f.p.leaderEpoch))
+	case isValidated:
+		f.append(batches, frame)
 	default:
 		f.append(confirmed(batches), frame)
 	}

@@ -3,6 +3,7 @@ package wire
 import (
 	"slices"
 
+	"github.com/lockstep/lockstep/core/internal/fetchwindow"
 	"github.com/lockstep/lockstep/network"
 )
 
@@ -15,6 +16,7 @@ type FetchResponse struct {
 	Topics        []FetchTopic
 	NodeEndpoints []NodeEndpoint // where the CurrentLeaders are (KIP-951); sent from version 16 on
 	Clock         []byte         // ClockTag; nil: absent
+	Window        []byte         // the tag for a follower with several fetches in flight; nil: absent
 }
 
 // ClockTag is a tagged field of metadata fetches and their responses, by which nodes compare their
@@ -119,7 +121,7 @@ func AppendFetch(buf []byte, chunks []network.Chunk, resp *FetchResponse, versio
 
 // bounds is at least how many bytes the heads take, and at least how many chunks there are.
 func (r *FetchResponse) bounds() (size, chunks int) {
-	size, chunks = 40+len(r.Clock), 1
+	size, chunks = 48+len(r.Clock)+len(r.Window), 1
 	for i := range r.Topics {
 		t := &r.Topics[i]
 		size += 24 + len(t.Topic) + 144*len(t.Partitions)
@@ -150,10 +152,16 @@ func (e *encoder) response(r *FetchResponse) {
 		e.nodeEndpoints(r.NodeEndpoints)
 		e.buf[tags]++
 	}
-	if e.flexible && r.Clock != nil {
-		e.buf = appendUvarint(appendUvarint(e.buf, ClockTag), uint32(len(r.Clock)))
-		e.buf = append(e.buf, r.Clock...)
-		e.buf[tags]++
+	e.ownTag(tags, ClockTag, r.Clock)
+	e.ownTag(tags, fetchwindow.Tag, r.Window)
+}
+
+// ownTag writes a tagged field unless its value is nil, and counts it at a position.
+func (e *encoder) ownTag(countAt int, tag uint32, value []byte) {
+	if e.flexible && value != nil {
+		e.buf = appendUvarint(appendUvarint(e.buf, tag), uint32(len(value)))
+		e.buf = append(e.buf, value...)
+		e.buf[countAt]++
 	}
 }
 

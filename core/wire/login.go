@@ -104,7 +104,7 @@ func (x *login) ask(req kmsg.Request, done func(kmsg.Response)) {
 	l := x.link
 	q := l.peer
 	c := q.p.call()
-	c.sentAt, c.wait, c.deadline = q.now(), 0, q.now().Add(loginPatience)
+	c.sentAt, c.wait, c.timeout, c.deadline = q.now(), 0, 0, q.now().Add(loginPatience)
 	c.done = func(r *Response, err error) {
 		if err != nil {
 			return // the connection is lost, and the requests that wait for it fail

@@ -41,14 +41,28 @@ func (p *Peers) SetOptions(o LaneOptions) { p.options = o }
 // own timeout. It may by default.
 func (p *Peers) AllowGivingUp(to network.Addr, may bool) { p.peer(to).mustWait = !may }
 
+// SetWriting says whether this node is writing the records of earlier responses from an address. A
+// full memory budget may then keep it from reading the next ones, so none of them is overdue.
+func (p *Peers) SetWriting(to network.Addr, isWriting bool) {
+	q := p.peer(to)
+	q.isWriting = isWriting
+	if isWriting {
+		q.renewPolls()
+		return
+	}
+	q.heardAt = q.now()
+	q.applyPatience()
+}
+
 // pace is what a connection remembers of the times of its responses.
 type pace struct {
-	patience time.Duration     // 0 until the first timeout
-	heardAt  scheduler.Instant // the last response, or the end of the dial
-	endedAt  scheduler.Instant // the last response or failure
-	delay    time.Duration     // for how long that response was overdue, or neverCame
-	lostAt   scheduler.Instant // when a response was due that never came; 0: one has come since
-	mustWait bool              // see AllowGivingUp
+	patience  time.Duration     // 0 until the first timeout
+	heardAt   scheduler.Instant // the last response, or the end of the dial
+	endedAt   scheduler.Instant // the last response or failure
+	delay     time.Duration     // for how long that response was overdue, or neverCame
+	lostAt    scheduler.Instant // when a response was due that never came; 0: one has come since
+	mustWait  bool              // see AllowGivingUp
+	isWriting bool              // see SetWriting
 }
 
 // waitOf returns for how long a request allows the other node to hold it.
@@ -61,10 +75,13 @@ func waitOf(req kmsg.Request) time.Duration {
 
 // dueAt is when the response to the oldest request is due.
 func (q *peer) dueAt() scheduler.Instant {
+	if q.isWriting {
+		return q.now().Add(q.calls[0].wait)
+	}
 	return max(q.calls[0].sentAt, q.heardAt).Add(q.calls[0].wait)
 }
 
-func (q *peer) mayGiveUp() bool { return q.p.options.Patience > 0 && !q.mustWait }
+func (q *peer) mayGiveUp() bool { return q.p.options.Patience > 0 && !q.mustWait && !q.isWriting }
 
 func (q *peer) currentPatience() time.Duration { return max(q.patience, q.p.options.Patience) }
 
@@ -74,6 +91,16 @@ func (q *peer) applyPatience() {
 		c := q.calls[0]
 		c.deadline = min(c.deadline, q.dueAt().Add(q.currentPatience()))
 		q.wake(c.deadline)
+	}
+}
+
+// renewPolls runs after a response. A leader waits for records for one fetch after the other, so
+// the timeout of each counts from the response before it.
+func (q *peer) renewPolls() {
+	for _, c := range q.calls {
+		if q.p.options.Replicates && c.timeout > 0 {
+			c.deadline = q.now().Add(c.timeout)
+		}
 	}
 }
 

@@ -99,7 +99,7 @@ func (p *Peers) Send(to network.Addr, req kmsg.Request, timeout time.Duration, d
 	peer := p.peer(to)
 	c := p.call()
 	c.done, c.sentAt = done, p.e.Loop.Now()
-	c.deadline, c.wait = c.sentAt.Add(timeout), waitOf(req)
+	c.deadline, c.timeout, c.wait = c.sentAt.Add(timeout), timeout, waitOf(req)
 	c.id = CorrelationID(req.Key(), req.GetVersion(), peer.seq)
 	peer.seq++
 	c.buf = AppendRequest(c.buf[:0], req, c.id, p.clientID)
@@ -143,6 +143,7 @@ type call struct {
 	id       int32 // correlation id
 	sentAt   scheduler.Instant
 	wait     time.Duration // see waitOf
+	timeout  time.Duration // 0 for a request of the login
 	deadline scheduler.Instant
 	done     func(*Response, error)
 	buf      []byte
@@ -299,6 +300,7 @@ func (l *link) Receive(_ network.Conn, msg any, f *network.Frame) {
 	c := q.calls[0]
 	q.noteResponse()
 	q.shift()
+	q.renewPolls()
 	q.applyPatience()
 	q.failures = 0
 	r.frame = f

@@ -47,7 +47,7 @@ func (n *Node) configure() (err error) {
 	props = append(props, schedule.Properties([][2]string{
 		{config.KeyHangTimeout, "0"}, {config.KeyCutOffHandOver, "false"},
 		{config.KeyMaxClockSkew, "0"}, {config.KeyCoordination, "false"},
-		{config.KeyJournalBytes, "0"},
+		{config.KeyJournalBytes, "0"}, {config.KeyFetchPipelining, "false"},
 	})...)
 	n.maxClockError = n.Cluster.schedule.MaxClockError(n.IsController())
 	props = append(props, n.properties(&n.Cluster.schedule.Options.Cluster)...)

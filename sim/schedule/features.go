@@ -76,6 +76,7 @@ var features = []feature{
 	{name: "busy-scrubber", in: ordinary, oneIn: 10, needs: hasShortLogs,
 		draw: (*drawing).busyScrubber},
 	{name: "early-end", in: notQuiet, oneIn: 5, needs: hasFreeLoad, draw: (*drawing).earlyEnd},
+	{name: "distant-burst", in: smallFamily, oneIn: 12, needs: isShort, draw: (*drawing).distantBurst},
 	{name: "hoard", in: ordinary, oneIn: 3, needs: mayHoard, draw: (*drawing).hoard},
 
 	// Faults.
@@ -96,6 +97,7 @@ var features = []feature{
 		needs: func(o *Options) bool { return o.Cluster.CleanerBackoff > 0 }},
 	{name: "election-rule", in: ordinary, oneIn: 16, draw: (*drawing).kafkaRule},
 	{name: "coordination", in: anyFamily, oneIn: 1, draw: (*drawing).coordination},
+	{name: "fetch-window", in: anyFamily | failureFamily, oneIn: 1, draw: (*drawing).fetchWindow},
 	{name: "journal", in: anyFamily | failureFamily, oneIn: 1, draw: (*drawing).journal},
 	{name: "failover", in: notQuiet, oneIn: 1, draw: ofOptions((*Options).drawFailover)},
 	{name: "scrubber", in: largeFamily | availabilityFamily, oneIn: 1,
@@ -196,10 +198,12 @@ func (d *drawing) flags(*rand.Rand) {
 		o.setUnlessGiven(config.KeyCoordination, "false")
 		o.setUnlessGiven(config.KeyJournalBytes, "0")
 		o.setUnlessGiven(config.KeyPipelining, "false")
+		o.setUnlessGiven(config.KeyFetchPipelining, "false")
 	} else if v.Model != "" {
 		o.setUnlessGiven(KeyRecoveryRule, config.RuleMostComplete)
 		o.setUnlessGiven(config.KeyCoordination, "true")
 		o.setUnlessGiven(config.KeyPipelining, "true")
+		o.setUnlessGiven(config.KeyFetchPipelining, "true")
 	}
 }
 

@@ -18,7 +18,12 @@ func (d *drawing) settings(*rand.Rand) {
 	for key, value := range settings.Keys(d.Seed, o.needsMet()) {
 		o.setUnlessGiven(key, value)
 	}
-	o.Thresholds = settings.Thresholds(d.Seed)
+	for _, t := range settings.Thresholds(d.Seed) {
+		isSame := func(given buggify.Threshold) bool { return given.Name == t.Name }
+		if !slices.ContainsFunc(o.Thresholds, isSame) {
+			o.Thresholds = append(o.Thresholds, t)
+		}
+	}
 }
 
 // needsMet has the needs that the sections of sim/internal/settings/keys.txt name.

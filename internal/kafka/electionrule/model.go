@@ -66,6 +66,7 @@ func (m Model) Properties() []string {
 	return []string{
 		Key + "=" + rule, config.KeyCoordination + isOn, config.KeyFastFailover + isOn,
 		config.KeyJournalBytes + "=" + journal, config.KeyPipelining + isOn,
+		config.KeyFetchPipelining + isOn,
 	}
 }
 

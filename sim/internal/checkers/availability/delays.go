@@ -46,7 +46,8 @@ func (b bounds) delayOf(site buggify.Site) time.Duration {
 	case buggify.ShortRead, buggify.TinySegment, buggify.ScanChunk, buggify.EarlyFlush,
 		buggify.WriteAlone, buggify.OnePartition, buggify.OneBatch, buggify.FollowerHWLate,
 		buggify.SnapshotChunk, buggify.RaftOneBatch, buggify.RaftTakeOne, buggify.StallEarly,
-		buggify.ElectionEarly, buggify.PreVoteAgain, buggify.ResignEarly, buggify.ForwardTwice:
+		buggify.ElectionEarly, buggify.PreVoteAgain, buggify.ResignEarly, buggify.ForwardTwice,
+		buggify.FollowerRewinds:
 		return b.step() // one more round trip or fsync
 	case buggify.ScanLate, buggify.DelayedSync, buggify.DelayedWrite, buggify.SwapLate,
 		buggify.HWLate, buggify.AnswerLate, buggify.IdleClose:

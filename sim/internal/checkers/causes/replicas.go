@@ -25,6 +25,10 @@ type follower struct {
 	// Its last fetch arrived and was answered at these times, and the leader's log then ended here.
 	arrived, answered scheduler.Instant
 	end               int64
+	// With several fetches in flight: the next log end that it must acknowledge, and when the log
+	// had that end and the last acknowledged one.
+	awaitedEnd           int64
+	awaitedAt, reachedAt scheduler.Instant
 }
 
 func (p *process) logOf(r *logmodel.Replica) *log {
@@ -70,9 +74,10 @@ func (p *process) onLogEvent(n *logmodel.Node, e *event.Event) {
 }
 
 // onFollowerFetch takes a successful fetch. A follower has caught up if it fetches at the leader's
-// log end offset, or at that of its previous fetch (KIP-16).
+// log end offset, or at that of its previous fetch (KIP-16). sentAll says that the response to a
+// pipelined fetch reaches the log end.
 func (p *process) onFollowerFetch(
-	r *logmodel.Replica, id int32, offset int64, arrived scheduler.Instant,
+	r *logmodel.Replica, id int32, offset int64, arrived scheduler.Instant, isPipelined, sentAll bool,
 ) {
 	if !r.ISRKnown || arrived <= r.ISRSince || !slices.Contains(r.ISR, id) {
 		return
@@ -81,13 +86,27 @@ func (p *process) onFollowerFetch(
 	if all[id] == nil {
 		all[id] = &follower{}
 	}
-	switch f := all[id]; {
+	f := all[id]
+	switch {
 	case offset >= r.Written:
 		f.caughtUp = max(f.caughtUp, arrived)
+	case isPipelined:
+		f.onPipelined(offset, r.Written, arrived, sentAll)
 	case offset >= f.end && arrived > f.answered:
 		f.caughtUp = max(f.caughtUp, f.arrived)
 	}
-	*all[id] = follower{all[id].caughtUp, arrived, p.now(), r.Written}
+	f.arrived, f.answered, f.end = arrived, p.now(), r.Written
+}
+
+// onPipelined credits a log end only when the next one is acknowledged, too. The leader remembers
+// one end at a time, and need not choose the same ones.
+func (f *follower) onPipelined(offset, end int64, arrived scheduler.Instant, sentAll bool) {
+	if f.awaitedAt > 0 && offset >= f.awaitedEnd {
+		f.caughtUp, f.reachedAt, f.awaitedAt = max(f.caughtUp, f.reachedAt), f.awaitedAt, 0
+	}
+	if f.awaitedAt == 0 && sentAll {
+		f.awaitedEnd, f.awaitedAt = end, arrived
+	}
 }
 
 // checkShrink (A8) lets a leader drop a follower only after replica.lag.time.max.ms.

@@ -94,7 +94,8 @@ func (p *process) onFetched(req *kmsg.FetchRequest, f *api.Fetched, arrived sche
 				logmodel.RecordName(ask.Partition, ask.Offset), ask.LastFetchedEpoch)
 		case ask.Coordination.WantsProducers: // without them a follower has not caught up
 		case follower >= 0:
-			p.onFollowerFetch(r, follower, ask.Offset, arrived)
+			sentAll := f.Ends != nil && f.Ends[i] >= r.Written
+			p.onFollowerFetch(r, follower, ask.Offset, arrived, f.Ends != nil, sentAll)
 		case isEmpty && ask.Offset < result.LastStableOffset:
 			p.expect(judge.H3, ask.Offset < max(r.Local(), r.Partition.GaplessFrom()),
 				"returned no records for %s, though they are committed",
