@@ -5,11 +5,13 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/sim"
 )
 
 // pacelc has no fault at all, only distance.
 func pacelc() *Experiment {
-	const flushed = "1 ms, flush.messages=1"
+	const flushed, busy = "1 ms, flush.messages=1", "busy, 60 ms round trip"
+	const busyRTT = 60 * time.Millisecond
 	e := &Experiment{
 		Name: "pacelc", Varies: "longest delay of a link", Mutant: "X46", Seeds: 20,
 		Question: "Nothing fails. How much latency does acks=all add (the ELC of PACELC)?",
@@ -34,7 +36,12 @@ func pacelc() *Experiment {
 				cost := t.At(flushed, "acks=all, p50 (ms)") - t.At("1 ms", "acks=all, p50 (ms)")
 				return cost > 1 && cost < 4
 			}},
+			{"On a busy partition, a write waits for the followers' next fetch, and takes a round " +
+				"trip and a half. With several fetches in flight, as in lockstepd, it takes one.",
+				func(t *Table) bool { return costsRoundTrips(t, busy, "acks=all, p50 (ms)", busyRTT) }},
 		},
+		notes: "In the busy cases each broker has a rack of its own, the clients are next to the " +
+			"leader, and the producer with acks=1 writes every 5 ms.",
 	}
 	write := func(p *Plan, ms float64) {
 		p.Options.Cluster.MaxLinkDelay = time.Duration(ms * float64(time.Millisecond))
@@ -51,5 +58,15 @@ func pacelc() *Experiment {
 		p.Options.Properties = append(p.Options.Properties,
 			config.KeyJournalBytes+"="+config.DefaultJournalBytes)
 	})
+	for _, fetches := range []string{oneFetch, severalFetches} {
+		e.add(busy+fetches, func(p *Plan) {
+			write(p, 0.1)
+			c := &p.Options.Cluster
+			c.Racks, c.Distances = 3, []sim.Distance{{RTT: busyRTT}}
+			c.Placements = []sim.Placement{{Rack: "r1", Hosts: "n1,p0,p1,c0"}}
+			p.Options.For = 10 * time.Second
+			p.keepBusy(&p.Options.Producers[0], p.Options.For, fetches)
+		})
+	}
 	return e
 }

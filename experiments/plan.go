@@ -78,6 +78,29 @@ func (p *Plan) write(acks int) *sim.ProducerOptions {
 	return &p.Options.Producers[len(p.Options.Producers)-1]
 }
 
+// The ends of the names of cases with keepBusy.
+const oneFetch, severalFetches = ", one fetch", ", several fetches"
+
+// keepBusy has a producer write every few milliseconds for the first seconds. The followers have one
+// fetch in flight as in Apache Kafka, or several as in lockstepd, whatever the model is.
+func (p *Plan) keepBusy(producer *sim.ProducerOptions, length time.Duration, fetches string) {
+	producer.Interval = 5 * time.Millisecond
+	producer.Keep = fmt.Sprintf("0-%d", length/producer.Interval)
+	isOn := fmt.Sprint("=", fetches == severalFetches)
+	p.Options.Properties = append(p.Options.Properties, config.KeyFetchPipelining+isOn)
+	if fetches == severalFetches {
+		p.Options.Properties = append(p.Options.Properties, config.KeyPipelining+isOn)
+	}
+}
+
+// costsRoundTrips reports whether a busy partition's latency in ms is a round trip and a half with one
+// fetch in flight, and little more than one with several.
+func costsRoundTrips(t *Table, name, column string, rtt time.Duration) bool {
+	ms := 1000 * rtt.Seconds()
+	one, several := t.At(name+oneFetch, column)/ms, t.At(name+severalFetches, column)/ms
+	return one > 1.3 && one < 1.8 && several > 1 && several < 1.15
+}
+
 // strike adds a fault; it begins up to a second after at, as the seed has it.
 func (p *Plan) strike(k sim.Kind, at, d time.Duration, target string) *sim.Fault {
 	at += time.Duration(p.Rand.Int64N(int64(time.Second))).Truncate(time.Millisecond)

@@ -23,6 +23,7 @@ const (
 	aFails  = "A fails; "
 	bFails  = "B fails; "
 	aCutOff = "A cut off; "
+	isBusy  = "busy; "
 )
 
 // The columns of sites. Producers 0 and 2 are in site A, and producer 1 is in site B.
@@ -78,6 +79,7 @@ func sites() *Experiment {
 			{aFails, "1. Site A loses power"},
 			{bFails, "2. Site B loses power"},
 			{aCutOff, "3. Site A is cut off"},
+			{isBusy, "4. The producer with acks=1 writes every 5 ms until site B loses power"},
 		},
 	}
 	for _, l := range siteLayouts {
@@ -88,6 +90,13 @@ func sites() *Experiment {
 	}
 	for _, l := range siteLayouts {
 		e.add(aCutOff+l.name, l.cutOffA)
+	}
+	for _, fetches := range []string{oneFetch, severalFetches} {
+		l := siteLayouts[len(siteLayouts)-1]
+		e.add(isBusy+l.name+fetches, func(p *Plan) {
+			l.powerOff(p, 1)
+			p.keepBusy(&p.Options.Producers[2], p.Faults[0].At, fetches)
+		})
 	}
 	return e
 }
@@ -141,6 +150,10 @@ func sitesShape() []Claim {
 			}
 			return takes(oneSite, 0) && takes(twoSites, nearRTT) && takes(tieBreaker, nearRTT) &&
 				takes(threeSites, farRTT)
+		}},
+		{"On a busy partition it takes half a round trip more, unless the followers have several " +
+			"fetches in flight, as in lockstepd.", func(t *Table) bool {
+			return costsRoundTrips(t, isBusy+threeSites, siteLatency, farRTT)
 		}},
 		{"One site is down until its power returns, and loses records even with acks=all.",
 			func(t *Table) bool {

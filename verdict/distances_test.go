@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim/run"
 )
 
@@ -29,7 +30,7 @@ func TestEachPairOfRacksGetsItsRoundTrip(t *testing.T) {
 func TestRunsPlaceEveryHostAndHaveNoNameOfARack(t *testing.T) {
 	s := read(t, zones("east:west=2ms,60ms", "west")).Setup
 	for trouble, want := range map[Trouble]string{
-		Host:    "rack name=r2 hosts=n2,p0,c0\nrack name=r3 hosts=n3\n",
+		Host:    "rack name=r2 hosts=n2,p0,p1,c0\nrack name=r3 hosts=n3\n",
 		Process: "distance from=r1 to=r2 rtt=2ms\ndistance from=r1 to=r3 rtt=60ms\n",
 		Disk:    "rack name=r1 hosts=n101,n1\n",
 		Offsets: "rack name=r2 hosts=n2,p0,c0,m0\n",
@@ -57,9 +58,11 @@ func TestWithoutDistancesOnlyALostRackHasRacks(t *testing.T) {
 }
 
 // latency is that of five runs with one round-trip time between all racks.
-func latency(t *testing.T, rtt string) *Latency {
+func latency(t *testing.T, rtt, model string) *Latency {
 	t.Helper()
-	p := NewPlan(read(t, zones(rtt, "")), 5)
+	q := zones(rtt, "")
+	q.ElectionRule = model
+	p := NewPlan(read(t, q), 5)
 	for _, j := range p.Next() {
 		if j.variant == 0 && j.trouble == Rack {
 			p.Add(j, Play(p.Schedule(j), run.RunOptions{}))
@@ -85,15 +88,21 @@ func TestAdviceComparesTheLatencyBeforeTheFailure(t *testing.T) {
 
 // A write takes one round trip for the followers, and another if the leader is in another rack.
 func TestLatencyIsOneOrTwoRoundTrips(t *testing.T) {
-	l := latency(t, "50ms")
-	if l.Least < 0.050 || l.Least > 0.075 || l.Most < 0.100 || l.Most > 0.125 {
+	l := latency(t, "50ms", electionrule.Lockstepd)
+	if l.Least < 0.050 || l.Least > 0.056 || l.Most < 0.100 || l.Most > 0.106 {
+		t.Errorf("%+v", l)
+	}
+}
+
+func TestKafkasFollowersAddHalfARoundTrip(t *testing.T) {
+	if l := latency(t, "50ms", ""); l.Least < 0.065 || l.Least > 0.085 {
 		t.Errorf("%+v", l)
 	}
 }
 
 // The followers' last fetch may be under way, which adds up to one more round trip.
 func TestWritesDoNotQueueOverLongDistances(t *testing.T) {
-	if l := latency(t, "300ms"); l.Least < 0.3 || l.Most > 0.9 {
+	if l := latency(t, "300ms", ""); l.Least < 0.3 || l.Most > 0.9 {
 		t.Errorf("%+v", l)
 	}
 }

@@ -63,6 +63,9 @@ func (c *clients) tell(out *Outcome, r *run.Result) {
 	out.Latency, out.Replaced = steady.P50, c.replaced
 	out.HealthyLatency = c.HealthyLatency(0)
 	for i, lost := range r.Lost {
+		if isCrowd(&c.schedule.Options, i) {
+			continue
+		}
 		out.Lost += lost
 		out.LostTime += time.Duration(lost) * c.schedule.Options.Producers[i].Interval
 	}

@@ -14,6 +14,8 @@ func (a *answer) readRule() error {
 	}
 	a.out.Setup.Coordination = a.readSwitch(config.KeyCoordination, (*config.Config).Coordination)
 	a.out.Setup.Pipelining = a.readSwitch(config.KeyPipelining, (*config.Config).Pipelining)
+	a.out.Setup.FetchPipelining = a.readSwitch(
+		config.KeyFetchPipelining, (*config.Config).FetchPipelining)
 	if nodes := a.of(controllers); len(nodes) > 0 && nodes[0].given[electionrule.Key] != "" {
 		rule, from = nodes[0].value(electionrule.Key), nodes[0].given[electionrule.Key]
 	}

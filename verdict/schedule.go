@@ -46,12 +46,18 @@ func (s *Setup) Schedule(t Trouble, away time.Duration, seed uint64) *schedule.S
 		Producers: s.producers(at),
 		Consumers: []schedule.ConsumerOptions{{Wait: fetchWait, MaxBytes: 1 << 20, Version: 13}},
 	}
+	if t < Offsets && s.Producer.Acks == -1 && len(s.Distances) > 0 {
+		o.Producers = append(o.Producers, s.crowd())
+	}
 	if s.Pipelining {
 		o.Properties = append(o.Properties, config.KeyPipelining+"=true")
 	}
 	o.Properties = electionrule.With(o.Properties, s.ElectionRule)
 	if s.Coordination {
 		o.Properties = append(o.Properties, config.KeyCoordination+"=true")
+	}
+	if s.FetchPipelining {
+		o.Properties = append(o.Properties, config.KeyFetchPipelining+"=true")
 	}
 	if s.FastFailover {
 		o.Properties = append(o.Properties, schedule.FastFailover)
@@ -171,4 +177,21 @@ func (t Trouble) kind(node int32) schedule.Kind {
 		return schedule.WipedDisk
 	}
 	return schedule.PowerLoss
+}
+
+// crowd stands for the other producers of a partition. It keeps the followers' fetches under way
+// until shortly before the trouble, so that the latency is that of a busy partition.
+func (s *Setup) crowd() schedule.ProducerOptions {
+	const leastInterval, pause = 10 * time.Millisecond, 3 * time.Second
+	p := schedule.ProducerOptions{Interval: leastInterval, Records: 1, Size: 20, Version: 9}
+	for _, d := range s.Distances {
+		p.Interval = max(p.Interval, d.RTT/4)
+	}
+	p.Keep = fmt.Sprintf("0-%d", (calm-pause)/p.Interval)
+	return p
+}
+
+// isCrowd reports whether a producer is that of crowd, whose records do not count.
+func isCrowd(o *schedule.Options, producer int) bool {
+	return o.Producers[producer].Acks != o.Producers[0].Acks
 }

@@ -17,10 +17,11 @@ type Setup struct {
 	FetchWait     time.Duration // replica.fetch.wait.max.ms
 	QuorumTimeout time.Duration // controller.quorum.fetch.timeout.ms
 
-	ElectionRule string // unclean.recovery.rule, one of its two values; empty: Apache Kafka's
-	Coordination bool   // replica.coordination.enable
-	Pipelining   bool   // socket.request.pipelining.enable
-	FastFailover bool   // broker.fast.failover.enable
+	ElectionRule    string // unclean.recovery.rule, one of its two values; empty: Apache Kafka's
+	Coordination    bool   // replica.coordination.enable
+	Pipelining      bool   // socket.request.pipelining.enable
+	FetchPipelining bool   // replica.fetch.pipelining.enable
+	FastFailover    bool   // broker.fast.failover.enable
 	// Silence is the broker.silence.timeout.ms that applies with FastFailover; 0: none does.
 	Silence time.Duration
 

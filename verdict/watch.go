@@ -50,7 +50,7 @@ func (c *clients) Began(t scheduler.Instant) {
 // Acked implements run.Watcher. The first producer is the one whose outage counts.
 func (c *clients) Acked(producer, records int, t scheduler.Instant) {
 	c.Watch.Acked(producer, records, t)
-	if t <= c.struck {
+	if t <= c.struck && !isCrowd(&c.schedule.Options, producer) {
 		c.before += int64(records)
 	}
 	if producer == 0 {
