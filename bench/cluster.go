@@ -28,6 +28,7 @@ type cluster struct {
 	nodes    []*node       // the members, with the methods of the benchmarks
 	startup  time.Duration // from the start of the processes until all were ready
 	remote   store         // nil without tiered storage
+	links    *links        // nil unless the nodes are distant
 	hasTopic bool
 }
 
@@ -71,7 +72,25 @@ func (c *cluster) configure(nodes int, settings []string) (err error) {
 	for _, n := range c.nodes {
 		n.SecondListener, n.Settings = c.secondListener(), append(c.properties(n), settings...)
 	}
+	if c.isDistant {
+		return c.addLinks()
+	}
 	return writeCertificate(c.certificateFile())
+}
+
+// addLinks has the nodes reach each other through proxies. Clients and the quorum stay near.
+func (c *cluster) addLinks() error {
+	c.links = &links{}
+	for _, n := range c.nodes {
+		proxy, err := c.links.to(n.SecondAddr)
+		if err != nil {
+			return err
+		}
+		n.Settings = append(n.Settings, "inter.broker.listener.name=LINK",
+			"advertised.listeners=PLAINTEXT://"+n.Addr+",LINK://"+proxy,
+			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,LINK:PLAINTEXT")
+	}
+	return nil
 }
 
 func (c *cluster) certificateFile() string { return filepath.Join(c.dir, "node.pem") }
@@ -146,6 +165,9 @@ func (c *cluster) onZone(zone int32, f func(*node) error) error {
 func (c *cluster) stop() {
 	if c.members != nil {
 		c.members.Close()
+	}
+	if c.links != nil {
+		c.links.close()
 	}
 	if c.remote != nil {
 		c.remote.stop()

@@ -15,7 +15,9 @@ const tolerance = 5
 // direction is 1 if a higher value is slower, and -1 if it is faster. It is 0 for sizes, quotients
 // and the speed of anything but the server.
 func (f figure) direction() float64 {
-	ofOthers := []string{plainFsync.name, plainDownload.name, consumerCPU.name, storeCPU.name}
+	ofOthers := []string{
+		plainFsync.name, plainDownload.name, plainRoundTrip.name, consumerCPU.name, storeCPU.name,
+	}
 	if slices.Contains(ofOthers, f.name) {
 		return 0
 	}

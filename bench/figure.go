@@ -35,6 +35,8 @@ type result struct {
 	WorstAtSeconds      float64   `json:",omitzero"`
 	WorstMsByTenSeconds []float64 `json:",omitzero"`
 
+	RoundTripMs float64 `json:",omitzero"` // of the link between two nodes
+
 	HighestRate         float64 `json:",omitzero"` // batches a second
 	ConsumedMBPerSecond float64 `json:",omitzero"`
 

@@ -77,6 +77,8 @@ func (j job) load() []result {
 		return []result{pacedProduce(j)}
 	case serialKind:
 		return []result{serialWrites(j)}
+	case lightKind:
+		return []result{lightWrites(j)}
 	case loneKind:
 		return []result{loneWrites(j)}
 	case numberedKind:

@@ -109,7 +109,7 @@ func run(ctx context.Context, o *options) error {
 	if err != nil {
 		return err
 	}
-	if r.servers, err = o.servers(rows); err != nil {
+	if r.servers, err = o.servers(ctx, rows); err != nil {
 		return err
 	}
 	err = r.run(ctx, rows)

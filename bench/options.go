@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/testkit/harness"
 	"github.com/lockstep/lockstep/internal/testkit/skips"
 	"github.com/spf13/pflag"
 )
@@ -150,7 +152,7 @@ func (o *options) rows(r *report) (rows []row, err error) {
 }
 
 // servers is the servers to compare. The ratio in tables is that of the first two.
-func (o *options) servers(rows []row) ([]server, error) {
+func (o *options) servers(ctx context.Context, rows []row) ([]server, error) {
 	own := server{name: lockstepd, program: lockstepd, binary: o.binary}
 	if o.metrics {
 		silent := own
@@ -170,6 +172,11 @@ func (o *options) servers(rows []row) ([]server, error) {
 		fmt.Fprintln(o.stdout, "skipping Apache Kafka:", reason)
 		skips.Record("Apache Kafka", reason)
 	}
+	release, err := o.release(ctx, rows)
+	if err != nil {
+		return nil, err
+	}
+	servers = append(servers, release...)
 	servers = append(servers, server{name: kfakeProgram, program: kfakeProgram},
 		server{name: ceilingProgram, program: ceilingProgram})
 	for _, name := range o.names {
@@ -182,6 +189,22 @@ func (o *options) servers(rows []row) ([]server, error) {
 		return o.names != nil && !slices.Contains(o.names, s.name)
 	})
 	return withListeners(servers, rows), nil
+}
+
+// release builds the earlier release if a row compares with it.
+func (o *options) release(ctx context.Context, rows []row) ([]server, error) {
+	isPeer := func(r row) bool { return slices.Contains(r.peers, singleFetchRelease) }
+	if !slices.Contains(o.names, singleFetchRelease) &&
+		(o.names != nil || !slices.ContainsFunc(rows, isPeer)) {
+		return nil, nil
+	}
+	binary, err := harness.BuildCommit(ctx, lockstepd, singleFetchCommit)
+	if errors.Is(err, harness.ErrNoCommit) {
+		fmt.Fprintf(o.stdout, "skipping lockstepd %s: %v\n", singleFetchRelease, err)
+		skips.Record("lockstepd "+singleFetchRelease, err.Error())
+		return nil, nil
+	}
+	return []server{{name: singleFetchRelease, program: lockstepd, binary: binary}}, err
 }
 
 // withListeners gives the brokers a TLS listener if one of the rows needs it.

@@ -57,6 +57,7 @@ type row struct {
 	settings  []string // of its brokers
 	retention int64    // retention.bytes; 0 is the default
 	store     storeKind
+	roundTrip time.Duration                       // between its nodes; 0: they are not apart
 	prepare   func(context.Context, *trial) error // runs once, before the warm-up
 	measure   func(context.Context, *trial) ([]result, error)
 	figures   []figure

@@ -78,7 +78,7 @@ func allRows() []row {
 	replicated := scatteredRow(scattered+", 3 nodes", 3, atLeast(durableShare, 0.4))
 	return slices.Concat([]row{simulator, startup}, oneNodeRows(), []row{durable}, everydayRows(),
 		[]row{latency, one, perfTestRow(), restart, three}, threeNodeRows(),
-		[]row{replicated, mixed, light},
+		[]row{replicated, mixed, light}, distanceRows(),
 		failoverRows(), []row{idleRow(), deletionRow(), longestTurnRow()}, tieredRows())
 }
 

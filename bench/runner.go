@@ -50,7 +50,8 @@ func (r *runner) runRow(ctx context.Context, row *row) error {
 		if !row.runsOn(s) {
 			continue
 		}
-		s.store = row.store
+		s.store, s.isDistant = row.store, row.roundTrip > 0
+		s.tls = s.tls && !s.isDistant
 		t := &trial{row: row, server: s, runner: r}
 		if reason := t.lacks(); reason != "" {
 			t.say("skipped: " + reason)
@@ -95,12 +96,15 @@ func (t *trial) lacks() string {
 
 func (r *row) sharesCluster(other *row) bool {
 	return r.nodeCount() == other.nodeCount() && r.store == other.store &&
-		slices.Equal(r.settings, other.settings)
+		(r.roundTrip > 0) == (other.roundTrip > 0) && slices.Equal(r.settings, other.settings)
 }
 
 func (r *row) runsOn(s server) bool {
 	if r.seeds > 0 {
 		return s.name == lockstepd || s.name == otherBuild
+	}
+	if s.name == singleFetchRelease {
+		return slices.Contains(r.peers, s.name)
 	}
 	return s.program == lockstepd || slices.Contains(r.peers, s.program)
 }

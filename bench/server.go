@@ -28,6 +28,7 @@ type server struct {
 	tls       bool   // it has a second listener, with TLS
 	sasl      bool   // it has a second listener, with SASL
 	scraped   bool   // its metrics are read each second
+	isDistant bool   // its nodes replicate through links, on a second listener
 	noMetrics bool
 	store     storeKind
 }
@@ -48,6 +49,8 @@ func (s server) secondListener() string {
 		return "SSL"
 	case s.sasl:
 		return "SASL"
+	case s.isDistant:
+		return "LINK"
 	}
 	return ""
 }
