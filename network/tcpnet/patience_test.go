@@ -19,7 +19,8 @@ func TestPeerThatReadsLateGetsAll(t *testing.T) {
 		"one buffer":  {{Bytes: numbered(7, size)}},
 		"two buffers": {{Bytes: make([]byte, size/2)}, {Bytes: make([]byte, size/2)}},
 		"sendfile":    regions(x, size, 256<<10),
-		"file read":   regions(x, size, 1<<20),
+		"one region":  regions(x, size, size),
+		"file read":   regions(x, size, 16<<10),
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := tcpnet.Options{WriteTimeout: time.Millisecond, IdleTimeout: time.Hour}

@@ -3,7 +3,10 @@ package tcpnet_test
 import (
 	"bytes"
 	"io"
+	"net"
 	"os"
+	"runtime"
+	"syscall"
 	"testing"
 
 	"github.com/lockstep/lockstep/disk"
@@ -31,5 +34,60 @@ func TestRegionThatSendfileRefusesIsReadAndWritten(t *testing.T) {
 	got := make([]byte, 4+len(want))
 	if _, err := io.ReadFull(dial(t, addr), got); err != nil || !bytes.Equal(got[4:], want) {
 		t.Errorf("%v, or other bytes", err)
+	}
+}
+
+func TestLargeRegionNeedsNoBuffer(t *testing.T) {
+	const size = 3<<20 + 1
+	f := openFile(t, size)
+	accept := func(c network.Conn) network.Handler {
+		c.Send(region(f, size), nil)
+		return newHandler(release)
+	}
+	_, _, addr := server(t, tcpnet.Options{}, network.Protocol{Decode: raw, MaxFrame: 100}, accept)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	if n, err := io.CopyN(io.Discard, dial(t, addr), 4+size); err != nil {
+		t.Errorf("%d bytes, then %v", n, err)
+	}
+	runtime.ReadMemStats(&after)
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated >= 1<<20 {
+		t.Errorf("the region took %d bytes of memory", allocated)
+	}
+}
+
+// The kernel would hold the end of the response back for 200 ms.
+func TestOnlySmallPacketsAreCorkedAndOnlyDuringAResponse(t *testing.T) {
+	const size = 32 << 20 // more than the sockets hold
+	f := openFile(t, size)
+	for packet, want := range map[int]bool{1460: true, 32_000: false} {
+		accepted, sent := make(chan network.Conn, 1), make(chan error, 1)
+		accept := func(c network.Conn) network.Handler {
+			c.Send(region(f, size), func(err error) { sent <- err })
+			accepted <- c
+			return newHandler(release)
+		}
+		protocol := network.Protocol{Decode: raw, MaxFrame: 100}
+		_, _, addr := server(t, tcpnet.Options{}, protocol, accept)
+		dialer := net.Dialer{Control: func(_, _ string, c syscall.RawConn) error {
+			return c.Control(func(fd uintptr) {
+				_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_MAXSEG, packet)
+			})
+		}}
+		client, err := dialer.Dial("tcp", string(addr))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer client.Close()
+		c := <-accepted
+		if _, err := io.CopyN(io.Discard, client, 4); err != nil || tcpnet.IsCorked(c) != want {
+			t.Errorf("packets of %d bytes: corked is %t, %v", packet, !want, err)
+		}
+		if _, err := io.CopyN(io.Discard, client, size); err != nil || <-sent != nil {
+			t.Fatalf("the response has failed: %v", err)
+		}
+		if tcpnet.IsCorked(c) {
+			t.Errorf("packets of %d bytes: the socket stays corked", packet)
+		}
 	}
 }

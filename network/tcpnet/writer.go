@@ -22,10 +22,9 @@ const (
 	maxCopied = 2 << 10
 	// maxWrite bounds one write, and so what WriteTimeout means.
 	maxWrite = 1 << 20
-	// Regions of these sizes are sent by sendfile. On loopback, MB/s at 64 KiB and 1 MiB: pread and
-	// write 1823 and 2334, sendfile 2418 and 1645. Below, a coalesced pread saves the second call.
+	// minSendfile is the smallest region that is sent by sendfile. A smaller one is read into
+	// scratch, and shares one write with its neighbours.
 	minSendfile = 32 << 10
-	maxSendfile = 512 << 10
 )
 
 // handle is what a file must offer for its regions to be sent: a descriptor of its own,
@@ -127,6 +126,8 @@ type frameWriter struct {
 	pool   *framePool
 	patience
 
+	needsCork, isCorked bool // from a batch's first sendfile to its end
+
 	forBatch, forRegion buffers
 
 	lent    *network.Frame // the memory of scratch, while a batch is written
@@ -159,6 +160,7 @@ func (w *frameWriter) writeBatch(b *batch) error {
 	if err == nil {
 		err = w.flush()
 	}
+	w.setCork(false)
 	w.pool.put(w.lent)
 	w.lent, w.scratch, w.batch = nil, nil, nil
 	return err
@@ -339,26 +341,27 @@ func (w *frameWriter) region(r disk.Region) error {
 }
 
 func (w *frameWriter) regionOf(r disk.Region) error {
-	canSendfile := haveSendfile && w.sealed == nil
-	defer w.forRegion.release()
 	switch {
 	case r.Len < minSendfile:
-		return w.gather(r)
-	case (r.Len > maxSendfile || !canSendfile) && w.forRegion.take(capacityFor(min(r.Len, maxWrite))):
-		return w.readAndWrite(r, 0)
-	case canSendfile:
-		if err := w.flush(); err != nil {
-			return err
-		}
-		return w.sendfile(r)
-	default:
-		return w.gather(r)
+		return w.gather(r, 0)
+	case w.sealed != nil:
+		return w.copyRegion(r, 0)
 	}
+	return w.sendfile(r)
 }
 
-// gather reads a region into scratch, in pieces if it is larger.
-func (w *frameWriter) gather(r disk.Region) error {
-	for done := 0; done < r.Len; {
+// copyRegion sends a large region without its first done bytes, through memory.
+func (w *frameWriter) copyRegion(r disk.Region, done int) error {
+	defer w.forRegion.release()
+	if w.forRegion.take(capacityFor(min(r.Len, maxWrite))) {
+		return w.readAndWrite(r, done)
+	}
+	return w.gather(r, done)
+}
+
+// gather reads a region without its first done bytes into scratch, in pieces if it is larger.
+func (w *frameWriter) gather(r disk.Region, done int) error {
+	for done < r.Len {
 		n := min(r.Len-done, cap(w.scratch))
 		if err := w.reserve(n); err != nil {
 			return err
