@@ -91,6 +91,14 @@ type UncachedReader interface {
 	ReadUncached(p []byte, pos int64, done func(n int, err error))
 }
 
+// CheckingReader is a File that can look at the bytes of a read without a turn in between, while
+// the CPU's cache still has them.
+type CheckingReader interface {
+	// ReadAndCheck is ReadAt. If the read has filled p, check runs before done. It runs off the
+	// loop, under the rules for the work of scheduler.Loop.Offload.
+	ReadAndCheck(p []byte, pos int64, check func(), done func(n int, err error))
+}
+
 // SyncWriter is a File that can follow a write with a Sync without a turn in between.
 type SyncWriter interface {
 	WriteAndSync(bufs [][]byte, pos int64, done func(err error))

@@ -218,6 +218,27 @@ func TestWriteAndSyncPoisonsAFileWhoseSyncFails(t *testing.T) {
 	})
 }
 
+func TestReadAndCheckChecksOnlyAFullBuffer(t *testing.T) {
+	r := newOSRig(t, 1000)
+	f := r.mustOpen("a")
+	defer f.Close()
+	const size = 1 << 20
+	r.write(f, 0, bytes.Repeat([]byte{'x'}, size))
+	for _, read := range []struct{ pos, n, want int }{
+		{0, 10, 10}, {0, size, size}, {size - 9, 10, 0}, {1, size, 0},
+	} {
+		p, seen := make([]byte, read.n), 0
+		r.await(func(done func()) {
+			check := func() { seen += bytes.Count(p, []byte{'x'}) }
+			onRead := func(int, error) { done() }
+			f.(disk.CheckingReader).ReadAndCheck(p, int64(read.pos), check, onRead)
+		})
+		if seen != read.want {
+			t.Errorf("%+v: the check saw %d bytes", read, seen)
+		}
+	}
+}
+
 func TestVectoredWriteKeepsTheOrderOfBuffers(t *testing.T) {
 	onEachDisk(t, func(r *rig) {
 		f := r.mustOpen("a")

@@ -20,7 +20,7 @@ var ErrTwice = errors.New("storage: in two log directories")
 func OpenManager(e *env.Env, dirs []*LogDir, cfg func(event.Partition) LogConfig, done func(*Manager, error)) {
 	m := &Manager{
 		env: e, dirs: dirs, config: cfg, brokerEpoch: -1,
-		held:     heldMemory{maxPinned: e.Memory.RecentBatches, buggify: e.Buggify},
+		held:     heldMemory{maxPinned: e.Memory.RecentBatches, buggify: e.Buggify, loop: e.Loop},
 		creating: map[event.Partition]*LogDir{},
 		strays:   newStrays(),
 		deleting: map[deletion][]func(){},

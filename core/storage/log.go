@@ -105,7 +105,7 @@ func newLog(e *env.Env, o *OpenOptions) *Log {
 	l.tier.isPossible = o.MayBeTiered || o.Config.Tiered
 	l.recent.all = o.held
 	if l.recent.all == nil {
-		l.recent.all = &heldMemory{}
+		l.recent.all = &heldMemory{loop: e.Loop}
 	}
 	own := *e
 	if p, ok := e.Disk.(*PatientDisk); ok {

@@ -4,6 +4,7 @@ import (
 	"github.com/lockstep/lockstep/core/buggify"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/network"
+	"github.com/lockstep/lockstep/scheduler"
 )
 
 const (
@@ -26,9 +27,11 @@ type heldMemory struct {
 	verifying         int64    // the bytes that verified reads under way may return
 	spare             [][]byte // of verified reads that are over, oldest first
 	spareBytes        int
+	isTrimDue         bool // a timer will free spare buffers
 	indexes           indexMemory
 	segments          segmentCount
 	buggify           *buggify.Sites
+	loop              scheduler.Loop
 }
 
 func (m *heldMemory) keptBatches() int {

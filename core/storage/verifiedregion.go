@@ -1,10 +1,8 @@
 package storage
 
 import (
-	"slices"
-
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/disk"
 	"github.com/lockstep/lockstep/network"
 )
 
@@ -22,9 +20,11 @@ func (c *coldRead) verifyRegion() {
 		return
 	}
 	frame := l.recent.all.takeBuffer(int(min(c.end+record.HeaderSize, c.size) - c.start))
-	check, isValid := l.checkOf(c.seg, c.first), false
-	onChecked := func() {
-		if !isValid || c.next > c.r.UpTo || c.isOvertaken() {
+	check, next, isValid := l.checkOf(c.seg, c.first), int64(0), false
+	validate := func() { next, isValid = check.region(frame.Bytes[:size], frame.Bytes[size:]) }
+	// After a read that fails, verify meets the error again, or ends before it.
+	c.readAndCheck(frame.Bytes, validate, func() {
+		if !isValid || next > c.r.UpTo || c.isOvertaken() {
 			frame.Release()
 			if !c.ended(nil) {
 				c.verify()
@@ -33,19 +33,24 @@ func (c *coldRead) verifyRegion() {
 		}
 		c.finish(Slice{
 			Chunks: []network.Chunk{partOf(frame.Bytes, frame.Bytes[:size])}, Len: size,
-			FirstOffset: c.first, NextOffset: c.next, UpperBound: c.next,
+			FirstOffset: c.first, NextOffset: next, UpperBound: next,
 			frames: []*network.Frame{frame},
 		}, nil)
+	})
+}
+
+// readAndCheck reads from the first batch on. If that fills p, check runs off the loop before done.
+func (c *coldRead) readAndCheck(p []byte, check, done func()) {
+	if f, ok := unwrapped(c.file).(disk.CheckingReader); ok {
+		f.ReadAndCheck(p, c.start, check, func(int, error) { done() })
+		return
 	}
-	c.file.ReadAt(frame.Bytes, c.start, func(n int, err error) {
-		if err != nil || n < len(frame.Bytes) {
-			onChecked() // verify meets the error again, or ends before it
+	c.file.ReadAt(p, c.start, func(n int, err error) {
+		if err != nil || n < len(p) {
+			done()
 			return
 		}
-		var next int64
-		l.env.Loop.Offload(
-			func() { next, isValid = check.region(frame.Bytes[:size], frame.Bytes[size:]) },
-			func() { c.next = next; onChecked() })
+		c.log.env.Loop.Offload(check, done)
 	})
 }
 
@@ -65,36 +70,4 @@ func (c *SegmentCheck) region(batches, successor []byte) (next int64, isValid bo
 	// A header without its CRC confirms only a batch that it continues.
 	h, err := record.ParseHeader(successor)
 	return c.next, err == nil && h.BaseOffset == c.next && h.LeaderEpoch == c.epoch
-}
-
-// spareBytes bounds the buffers that wait for the next verified read. To touch fresh memory costs
-// more CPU time than to read and validate it.
-const spareBytes = 8 << 20
-
-// takeBuffer returns memory for a verified read, at most twice as large as size.
-func (m *heldMemory) takeBuffer(size int) *network.Frame {
-	at := slices.IndexFunc(m.spare, func(b []byte) bool { return size <= cap(b) && cap(b) <= 2*size })
-	if at < 0 {
-		return network.NewFrame(make([]byte, size, size+size/8), m.returnBuffer)
-	}
-	buf := m.spare[at]
-	m.dropSpare(at)
-	return network.NewFrame(buf[:size], m.returnBuffer)
-}
-
-func (m *heldMemory) returnBuffer(f *network.Frame) {
-	limit := m.buggify.Threshold("storage/spare-bytes", spareBytes)
-	if m.maxPinned > 0 {
-		limit = int(min(int64(limit), m.maxPinned/8))
-	}
-	m.spare, m.spareBytes = append(m.spare, f.Bytes), m.spareBytes+cap(f.Bytes)
-	for m.spareBytes > limit || len(m.spare) > mostWindows {
-		m.dropSpare(0)
-	}
-}
-
-func (m *heldMemory) dropSpare(at int) {
-	m.spareBytes -= cap(m.spare[at])
-	m.spare = slices.Delete(m.spare, at, at+1)
-	invariant.Check(m.spareBytes >= 0, "the spare read buffers have a negative size")
 }

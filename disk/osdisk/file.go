@@ -164,8 +164,13 @@ func (f *File) close() {
 
 // ReadAt implements disk.File.
 func (f *File) ReadAt(p []byte, pos int64, done func(n int, err error)) {
+	f.ReadAndCheck(p, pos, nil, done)
+}
+
+// ReadAndCheck implements disk.CheckingReader.
+func (f *File) ReadAndCheck(p []byte, pos int64, check func(), done func(n int, err error)) {
 	o := f.begin(opRead)
-	o.p, o.pos, o.readDone = p, pos, done
+	o.p, o.pos, o.check, o.readDone = p, pos, check, done
 	switch {
 	case o.err != nil:
 		o.post()

@@ -35,6 +35,7 @@ type op struct {
 	thenSyncs bool // a write that becomes a sync when it has succeeded
 	done      func(err error)
 	readDone  func(n int, err error)
+	check     func() // follows a read that has filled p; may be nil
 
 	call call
 
@@ -118,6 +119,7 @@ func (o *op) workShort() (done func()) {
 	}
 	defer w.leave()
 	if o.kind == opRead && o.readCached() || o.kind == opWrite && o.workNow() {
+		o.checkRead()
 		return o.onLoop
 	}
 	o.short = false
@@ -140,7 +142,14 @@ func (o *op) workAndPost() {
 		o.kind = opSync
 		o.work()
 	}
+	o.checkRead()
 	o.post()
+}
+
+func (o *op) checkRead() {
+	if o.check != nil && o.err == nil && o.n == len(o.p) {
+		o.check()
+	}
 }
 
 // work does the call. It runs on a worker.
