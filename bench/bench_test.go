@@ -27,7 +27,7 @@ func TestLoadAndCeilingUnderstandEachOther(t *testing.T) {
 	c := &ceiling{file: file}
 	go func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
-			go c.serve(conn)
+			go c.serve(conn.(*net.TCPConn))
 		}
 	}()
 	for _, size := range []int{1 << 10, 16 << 10, 64 << 10} {

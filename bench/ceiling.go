@@ -1,20 +1,21 @@
 package main
 
 import (
-	"bufio"
 	"encoding/binary"
 	"hash/crc32"
-	"io"
 	"log"
 	"net"
 	"os"
+	"slices"
 	"sync"
 )
 
-// The ceiling knows just enough of the load's frames to do a broker's work on the bytes.
+// The ceiling knows just enough of the load's frames to do a broker's work on the bytes. No broker
+// can do less: a batch is copied once on its way in, and not at all on its way out.
 const (
 	ceilingFetchBytes = 1 << 20
-	batchBodyFrom     = 21 // what a batch's CRC covers starts here
+	ceilingReadBytes  = 1 << 20 // of requests at a time
+	batchBodyFrom     = 21      // what a batch's CRC covers starts here
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -43,81 +44,80 @@ func serveCeiling(dir string) {
 		if err != nil {
 			log.Fatal(err)
 		}
-		go c.serve(conn)
+		go c.serve(conn.(*net.TCPConn))
 	}
 }
 
-func (c *ceiling) serve(conn net.Conn) {
+// serve takes all requests that have arrived at once. Their batches share one write to the file,
+// and their responses one write to the socket.
+func (c *ceiling) serve(conn *net.TCPConn) {
 	defer conn.Close()
-	r := bufio.NewReaderSize(conn, 64<<10)
-	w := bufio.NewWriterSize(conn, 64<<10)
-	var frame, answer []byte
+	buffer, held := make([]byte, ceilingReadBytes), 0
+	var batches [][]byte
+	var responses []byte
+	var body [32]byte // as long as that of a broker's response to Produce
 	for {
-		var size [4]byte
-		if _, err := io.ReadFull(r, size[:]); err != nil {
+		n, err := conn.Read(buffer[held:])
+		if err != nil {
 			return
 		}
-		n := int(binary.BigEndian.Uint32(size[:]))
-		if cap(frame) < n {
-			frame = make([]byte, n)
-		}
-		frame = frame[:n]
-		if _, err := io.ReadFull(r, frame); err != nil {
-			return
-		}
-		answer = c.answer(frame, answer[:0])
-		if _, err := w.Write(answer); err != nil {
-			return
-		}
-		if r.Buffered() == 0 {
-			if w.Flush() != nil {
-				return
+		frame, rest := cutFrame(buffer[:held+n])
+		for ; frame != nil && err == nil; frame, rest = cutFrame(rest) {
+			if binary.BigEndian.Uint16(frame) != 0 {
+				err = c.fetch(conn, frame)
+				continue
 			}
+			batches = append(batches, checked(batchOf(frame)))
+			responses = append(responseHead(responses, frame, int64(4+len(body))), body[:]...)
 		}
+		if len(batches) > 0 {
+			c.append(batches)
+			_, err = conn.Write(responses)
+		}
+		if err != nil {
+			return
+		}
+		batches, responses, held = batches[:0], responses[:0], copy(buffer, rest)
 	}
 }
 
-func (c *ceiling) answer(frame, to []byte) []byte {
-	correlation := frame[4:8]
-	if binary.BigEndian.Uint16(frame) == 0 {
-		c.append(batchOf(frame))
-		to = append(to, 0, 0, 0, 0)
-		to = append(to, correlation...)
-		to = append(to, make([]byte, 32)...) // as long as a produce answer
-		binary.BigEndian.PutUint32(to, uint32(len(to)-4))
-		return to
+// cutFrame returns the first frame without its size, or nil if that frame is not complete.
+func cutFrame(p []byte) (frame, rest []byte) {
+	if len(p) < 4 || len(p)-4 < int(binary.BigEndian.Uint32(p)) {
+		return nil, p
 	}
-	return c.fetch(correlation, int64(binary.BigEndian.Uint64(frame[rawFetchOffsetAt():])), to)
+	end := 4 + binary.BigEndian.Uint32(p)
+	return p[4:end], p[end:]
 }
 
-// append checks and writes one batch.
-func (c *ceiling) append(batch []byte) {
+// responseHead appends the size of a response, and the correlation id of its request.
+func responseHead(to, request []byte, size int64) []byte {
+	return append(binary.BigEndian.AppendUint32(to, uint32(size)), request[4:8]...)
+}
+
+func checked(batch []byte) []byte {
 	if crc32.Checksum(batch[batchBodyFrom:], castagnoli) != binary.BigEndian.Uint32(batch[17:]) {
 		log.Fatal("ceiling: bad CRC")
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if _, err := c.file.WriteAt(batch, c.end); err != nil {
-		log.Fatal(err)
-	}
-	c.end += int64(len(batch))
+	return batch
 }
 
-// fetch answers with up to 1 MiB from a byte position: the load tells the ceiling positions for offsets.
-func (c *ceiling) fetch(correlation []byte, pos int64, to []byte) []byte {
+func (c *ceiling) append(batches [][]byte) {
+	const mostBuffers = 1024 // IOV_MAX
 	c.mu.Lock()
-	n := min(c.end-pos, ceilingFetchBytes)
-	c.mu.Unlock()
-	to = append(to, 0, 0, 0, 0)
-	to = append(to, correlation...)
-	head := len(to)
-	if cap(to) < head+int(n) {
-		to = append(make([]byte, 0, head+ceilingFetchBytes), to...)
+	defer c.mu.Unlock()
+	for some := range slices.Chunk(batches, mostBuffers) {
+		n, err := writeVector(c.file, some, c.end)
+		must("ceiling: writing", err)
+		c.end += int64(n)
 	}
-	to = to[:head+int(n)]
-	if _, err := c.file.ReadAt(to[head:], pos); err != nil {
-		log.Fatal(err)
-	}
-	binary.BigEndian.PutUint32(to, uint32(len(to)-4))
-	return to
+}
+
+// fetch responds with the bytes that a request asks for. The load gives the ceiling positions for
+// offsets.
+func (c *ceiling) fetch(conn *net.TCPConn, request []byte) error {
+	pos := int64(binary.BigEndian.Uint64(request[fetchOffsetAt:]))
+	const toMaxBytes = 8 + 4 + 8 // the offset, the last fetched epoch and the log start offset
+	size := int64(binary.BigEndian.Uint32(request[fetchOffsetAt+toMaxBytes:]))
+	return sendFile(conn, responseHead(nil, request, 4+size), c.file, pos, int(size))
 }

@@ -35,7 +35,7 @@ func everydayRows() (rows []row) {
 		row{Name: "compaction", Kind: keyedKind, Size: 200, Bytes: 128 * mib, Segment: 16 * mib,
 			measure: measureCompaction, figures: []figure{throughput, cpuPerGB}},
 		row{Name: "produce latency during old reads", Kind: pacedKind, Size: 16 * kib, Rate: 20,
-			Fill: 1024 * mib, For: 5 * time.Second, prepare: fillTopic, measure: measureBesideOldReads,
+			Fill: 1024 * mib, For: 5 * time.Second, prepare: fillOld, measure: measureBesideOldReads,
 			figures: []figure{median, p99, oldReads}})
 	for i := range rows {
 		r := &rows[i]
@@ -137,8 +137,6 @@ func measureCompaction(ctx context.Context, t *trial) ([]result, error) {
 	r.Segments = segments
 	return []result{r}, errors.Join(err, c.deleteTopic(ctx))
 }
-
-func fillTopic(ctx context.Context, t *trial) error { return t.fill(ctx) }
 
 // measureBesideOldReads runs the row's load while a consumer reads the filled part of the partition
 // as fast as it can. Those records are evicted from the page cache again and again.

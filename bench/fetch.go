@@ -91,6 +91,9 @@ func fetchedBytes(head []byte, offset int64) (int64, error) {
 	}
 	b.Span(3*8 + 1 + 4) // offsets, aborted transactions, preferred replica
 	bytes := int64(b.Uvarint()) - 1
+	if bytes == 0 && b.Ok() { // the request has waited in vain
+		return 0, nil
+	}
 	if first := b.Int64(); !b.Ok() || first != offset {
 		return bytes, fmt.Errorf("the response has no batch at offset %d", offset)
 	}

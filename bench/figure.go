@@ -39,6 +39,7 @@ type result struct {
 
 	HighestRate         float64 `json:",omitzero"` // batches a second
 	ConsumedMBPerSecond float64 `json:",omitzero"`
+	CRCSecondsPerGB     float64 `json:",omitzero"` // of one pass, if the server checks the records
 
 	UnflushedRate float64 `json:",omitzero"` // requests a second
 	UnflushedMs   float64 `json:",omitzero"`

@@ -105,9 +105,7 @@ func fetchFrame(offset int64, maxBytes int32) []byte {
 	return frameOf(req)
 }
 
-// rawFetchOffsetAt is where a raw fetch frame has its offset, behind the size.
-func rawFetchOffsetAt() int { return fetchOffsetAt }
-
+// fetchOffsetAt is where a raw fetch frame has its offset, after the size.
 var fetchOffsetAt = func() int {
 	marked := fetchFrame(0x0102030405060708, 1)
 	for i := 0; ; i++ {

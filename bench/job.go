@@ -28,6 +28,8 @@ type job struct {
 	Filled  int64  // records (share, catch-up) or batches (fetch) that the topic has
 
 	WarmUpLimit time.Duration
+
+	namespace string // the network namespace of the load's process; empty is that of the nodes
 }
 
 // run runs the job and returns the results that it prints.
@@ -38,6 +40,10 @@ func (j job) run(ctx context.Context) (results []result, err error) {
 	}
 	var message bytes.Buffer
 	cmd := child(ctx, "load", string(arg))
+	if j.namespace != "" {
+		args := append([]string{"netns", "exec", j.namespace}, cmd.Args...)
+		cmd = harness.Command(ctx, "ip", args...)
+	}
 	cmd.Stderr = &message
 	out, err := cmd.Output()
 	if err != nil {
@@ -71,6 +77,12 @@ func (j job) load() []result {
 		return []result{rawProduce(j)}
 	case fetchKind:
 		return []result{rawFetch(j)}
+	case tailKind:
+		return []result{consumeTail(j)}
+	case roundRobinKind:
+		return []result{produceRoundRobin(j)}
+	case backlogKind:
+		return []result{consumeBacklog(j)}
 	case shareKind:
 		return []result{sharedConsume(j)}
 	case pacedKind:

@@ -26,7 +26,7 @@ type options struct {
 	out                       string
 	merge, page, list         bool
 	binary, simulator, before string
-	buildName                 string
+	buildName, loadNamespace  string
 	tls, metrics              bool
 	batchRate                 int
 	restart, memory           int
@@ -67,6 +67,8 @@ func parseOptions(args []string) (*options, error) {
 	f.StringVar(&o.simulator, "lockstep", "", "measure this `program` instead of building it")
 	f.StringVar(&o.before, "before", "", "another lockstepd to compare with")
 	f.StringVar(&o.buildName, "build", "", "the `commit` of --lockstepd and --lockstep, for --page")
+	f.StringVar(&o.loadNamespace, "load-netns", "",
+		"run the loads in this network `namespace`; namespaces.sh sets it up")
 	f.BoolVar(&o.tls, "tls", false, "only the throughput of 1 KiB records with and without TLS")
 	f.BoolVar(&o.metrics, "metrics", false,
 		"compare lockstepd whose metrics are read each second with one without metrics")

@@ -21,6 +21,7 @@ var (
 	bothBrokers = []string{lockstepd, kafka}
 
 	oneNodeSection   = section{"one-node", []string{lockstepd, kafka, kfakeProgram, ceilingProgram}}
+	readSection      = section{"reads", bothBrokers}
 	sustainedSection = section{"sustained", bothBrokers}
 	toolsSection     = section{"tools", bothBrokers}
 	threeNodeSection = section{"three-nodes", bothBrokers}

@@ -15,6 +15,7 @@ const (
 	fetchKind = "fetch" // pre-built Fetch requests
 	shareKind = "share" // a member of a share group
 	pacedKind = "paced" // pre-built Produce requests at a steady rate
+	tailKind  = "tail"  // the same, and many consumers of each batch
 	loneKind  = "lone"  // one Produce request at a time, with pauses
 	mixedKind = "mixed" // many producers and consumers
 
@@ -27,6 +28,9 @@ const (
 	serialKind   = "serial"     // one Produce request at a time, without pauses
 	numberedKind = "numbered"   // a stock producer of records that a consumer can verify
 	catchUpKind  = "catch-up"   // a stock consumer of those records
+	backlogKind  = "backlog"    // a stock consumer of all partitions from their start
+
+	roundRobinKind = "round-robin" // pre-built batches for each partition in turn
 )
 
 // leastBytes is the volume of a load at any scale. It fills several of the smallest segments.
@@ -38,14 +42,14 @@ type row struct {
 	Kind        string
 	Acks        int
 	Size        int           // bytes of a record (franz, share) or of a batch
-	Connections int           // raw; 0 is 1
+	Connections int           // raw, tail; 0 is 1
 	Window      int           // requests in flight on a connection (raw, fetch)
 	Bytes       int64         // a measurement ends when it has moved so many record bytes,
 	For         time.Duration // or after this time
 	Fill        int64         // bytes of the topic that is read (fetch, share, tiered storage)
 	Segment     int64         // segment.bytes; 0 is the default
 	FetchBytes  int32         // of a response (catch-up); 0 is the client's default
-	Rate        float64       // MB/s (paced), batches a second (mixed)
+	Rate        float64       // MB/s (paced), batches a second (mixed, tail)
 	WarmUp      time.Duration // of each pass (mixed)
 	Partitions  int           // 0 is 1
 	Topic       map[string]string
@@ -71,6 +75,7 @@ type row struct {
 	last                bool // the cluster is stopped afterwards, which is faster than to clean it up
 
 	unreplicated    bool
+	fromDisk        bool // its records are evicted from the page cache before each round
 	killsController bool
 	silent          bool // the node is paused, not killed
 	needsJava       bool // its client is in Kafka's jars
@@ -95,6 +100,9 @@ func (r *row) replicas() int {
 func (r *row) written() int64 {
 	if r.retention > 0 {
 		return (r.retention + r.Segment) * int64(r.replicas())
+	}
+	if r.fromDisk {
+		return r.Fill
 	}
 	switch r.Kind {
 	case franzKind, rawKind, scatteredKind:
@@ -144,6 +152,9 @@ func (r row) adjusted(o *options) row {
 	const leastPartitions = 15
 	if r.Partitions > leastPartitions && o.scale < 1 {
 		r.Partitions = max(int(float64(r.Partitions)*o.scale), leastPartitions)
+	}
+	if r.Kind == backlogKind {
+		r.Fill = max(r.Fill, leastPartitions*leastBytes)
 	}
 	if r.seeds > 0 {
 		r.seeds = max(int(float64(r.seeds)*o.scale), 1)

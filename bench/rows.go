@@ -76,8 +76,8 @@ func allRows() []row {
 	const scattered = "500 partitions, flush.messages=1"
 	durable := scatteredRow(scattered, 1, atLeast(durableShare, 0.5), atLeastOf(kafka, requestRate, 10))
 	replicated := scatteredRow(scattered+", 3 nodes", 3, atLeast(durableShare, 0.4))
-	return slices.Concat([]row{simulator, startup}, oneNodeRows(), []row{durable}, everydayRows(),
-		[]row{latency, one, perfTestRow(), restart, three}, threeNodeRows(),
+	return slices.Concat([]row{simulator, startup}, oneNodeRows(), readRows(), []row{durable},
+		everydayRows(), []row{latency, one, perfTestRow(), restart, three}, threeNodeRows(),
 		[]row{replicated, mixed, light}, distanceRows(),
 		failoverRows(), []row{idleRow(), deletionRow(), longestTurnRow()}, tieredRows())
 }

@@ -64,12 +64,14 @@ func measureMixed(ctx context.Context, t *trial) ([]result, error) {
 	return t.load(ctx, &r)
 }
 
-// measureReads runs the row's load on a topic that the first round fills.
+// measureReads runs the row's load on a topic that it has just filled. lockstepd would check the
+// records of an earlier round if another server's turn took long.
 func measureReads(ctx context.Context, t *trial) ([]result, error) {
-	if t.filled == 0 {
-		if err := t.fill(ctx); err != nil {
-			return nil, err
-		}
+	if err := t.cluster.deleteTopic(ctx); err != nil {
+		return nil, err
+	}
+	if err := t.fill(ctx); err != nil {
+		return nil, err
 	}
 	return t.load(ctx, t.row)
 }
@@ -93,7 +95,7 @@ func (t *trial) fill(ctx context.Context) error {
 func (t *trial) job(r *row) job {
 	c := t.cluster
 	j := job{Row: *r, PIDs: c.pids(), Ceiling: c.program == ceilingProgram, Dir: c.dir, Filled: t.filled}
-	j.WarmUpLimit = t.warmUpLimit()
+	j.WarmUpLimit, j.namespace = t.warmUpLimit(), t.runner.loadNamespace
 	if c.remote != nil {
 		j.Store = c.remote.pids()
 	}
