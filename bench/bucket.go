@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 	"time"
@@ -57,6 +56,22 @@ func (b *bucket) segments(ctx context.Context) (objects []object, err error) {
 	return objects, nil
 }
 
+func (b *bucket) locate(ctx context.Context, o object) (string, error) {
+	url, err := b.server.Client.PresignedGetObject(ctx, s3server.Bucket, o.key, time.Hour, nil)
+	if err != nil {
+		return "", err
+	}
+	return url.String(), nil
+}
+
+func (b *bucket) copyPlainly(ctx context.Context, key string, from *os.File, size int64) error {
+	options := minio.PutObjectOptions{DisableMultipart: true, DisableContentSha256: true}
+	if _, err := b.server.Client.PutObject(ctx, s3server.Bucket, key, from, size, options); err != nil {
+		return err
+	}
+	return b.download(ctx, object{key, size}, make([]byte, mib))
+}
+
 // downloadRate downloads the segments one after the other, with one request each, and discards
 // their bytes. It returns MB/s.
 func (b *bucket) downloadRate(ctx context.Context) (float64, error) {
@@ -81,8 +96,7 @@ func (b *bucket) download(ctx context.Context, o object, buffer []byte) error {
 		return err
 	}
 	defer body.Close()
-	// The wrapper hides the ReadFrom of io.Discard, which reads only 8 KiB at a time.
-	n, err := io.CopyBuffer(struct{ io.Writer }{io.Discard}, body, buffer)
+	n, err := discard(body, buffer)
 	if err == nil && n != o.size {
 		err = fmt.Errorf("it has %d bytes, and the listing says %d", n, o.size)
 	}

@@ -138,6 +138,24 @@ func measureDownloads(ctx context.Context, t *trial) (results []result, err erro
 	return results, nil
 }
 
+// measureRelay has the consumer read the same objects through a bare broker.
+func measureRelay(ctx context.Context, t *trial) ([]result, error) {
+	segments, err := t.cluster.remote.segments(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r := *t.row
+	r.Bytes, r.Segment = sizeOf(segments), 0
+	for _, o := range segments {
+		location, err := t.cluster.remote.locate(ctx, o)
+		if err != nil {
+			return nil, err
+		}
+		r.objects = append(r.objects, location)
+	}
+	return t.onBare(ctx, func(bare *trial) ([]result, error) { return bare.onNewTopic(ctx, &r) })
+}
+
 // inTurns runs the two measurements of a round. The next round runs them in the other order.
 func (t *trial) inTurns(first, second func() error) error {
 	if t.reversed {

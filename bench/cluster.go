@@ -30,6 +30,7 @@ type cluster struct {
 	remote   store         // nil without tiered storage
 	links    *links        // nil unless the nodes are distant
 	hasTopic bool
+	bareRow  *row // whose topic the bare brokers have
 }
 
 // startCluster formats and starts so many nodes in a new directory below dir. The settings are
@@ -133,6 +134,9 @@ func (c *cluster) properties(n *node) []string {
 }
 
 func (c *cluster) start(ctx context.Context) error {
+	if c.program == bareProgram {
+		return nil // its nodes start with their topic
+	}
 	if !c.isBroker() {
 		return c.nodes[0].start()
 	}

@@ -18,7 +18,7 @@ func (f figure) direction() float64 {
 	ofOthers := []string{
 		plainFsync.name, plainDownload.name, plainRoundTrip.name, consumerCPU.name, storeCPU.name,
 	}
-	if slices.Contains(ofOthers, f.name) {
+	if slices.Contains(ofOthers, f.name) || f.isLimit() {
 		return 0
 	}
 	switch f.unit {

@@ -47,6 +47,9 @@ func everydayRows() (rows []row) {
 		if r.measure == nil {
 			r.measure, r.For = measureWrites, burst
 		}
+		if r.Codec != "" {
+			r.limitByBare(throughput, cpuPerGB)
+		}
 	}
 	return rows
 }

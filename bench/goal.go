@@ -77,6 +77,18 @@ func (g goal) check(r *report, row string) (measured, outcome string) {
 	return measured, missed
 }
 
+// limit is what check would measure if lockstepd were at its limit; empty if the row has none.
+func (g goal) limit(r *report, row string) string {
+	s := g.figure.limit().sample(r.of(row, lockstepd))
+	if len(s) == 0 || s.median() == 0 {
+		return ""
+	}
+	if other := g.figure.sample(r.of(row, g.peer)); len(other) > 0 {
+		return times(s.median() / other.median())
+	}
+	return g.figure.format(s.median())
+}
+
 func times(ratio float64) string {
 	if ratio >= 0.1 && ratio < 10 {
 		return fmt.Sprintf("%.2f ×", ratio)

@@ -24,6 +24,7 @@ type job struct {
 	PIDs    []int    // of all nodes
 	Store   []int    // the pids of the remote store's server
 	Ceiling bool
+	Bare    bool
 	Dir     string // on the file system of the nodes' data
 	Filled  int64  // records (share, catch-up) or batches (fetch) that the topic has
 
@@ -71,6 +72,8 @@ func (j job) load() []result {
 		return []result{scatteredProduce(j)}
 	case commitKind:
 		return []result{commitOffsets(j)}
+	case offsetFetchKind:
+		return []result{fetchOffsets(j)}
 	case transactionKind:
 		return []result{commitTransactions(j)}
 	case rawKind:

@@ -17,23 +17,59 @@ const namesPerTopic = 25
 
 func longestTurnRow() row {
 	wait := figure{"longest wait of another client", "ms", worst.of}
-	return row{
+	r := row{
 		Name: "longest turn, CreateTopics", section: &sizeSection, measure: measureLongestTurn,
 		Partitions: 10_000, For: 2 * time.Second, fresh: true, alone: true, last: true,
 		figures: []figure{wait}, goals: []goal{below(wait, 50)},
 	}
+	r.limitBy(measureBesideDecoding, wait)
+	return r
 }
 
-// measureLongestTurn sends the largest legal CreateTopics. Another connection sends ApiVersions
-// each millisecond, also for a while after the response, when the broker creates the logs. Its
-// longest wait is an upper bound of the loop's longest turn.
+// measureLongestTurn sends the largest legal CreateTopics. The pings go on for a while after the
+// response, when the broker creates the logs.
 func measureLongestTurn(ctx context.Context, t *trial) ([]result, error) {
+	create := largestCreateTopics(t.row)
+	var response []byte
+	results, err := t.pingDuring(ctx, func(c net.Conn) (err error) {
+		response, err = exchangeFrames(c, create)
+		sleep(ctx, t.row.For)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return results, checkCreated(response, t.row.Partitions)
+}
+
+// measureBesideDecoding sends the same request to a bare broker, which only decodes it.
+func measureBesideDecoding(ctx context.Context, t *trial) ([]result, error) {
+	create := largestCreateTopics(t.row)
+	return t.onBare(ctx, func(bare *trial) ([]result, error) {
+		if err := bare.cluster.createTopic(ctx, &row{}); err != nil {
+			return nil, err
+		}
+		return bare.pingDuring(ctx, func(c net.Conn) error {
+			_, err := exchangeFrames(c, create)
+			sleep(ctx, t.row.For)
+			return err
+		})
+	})
+}
+
+func largestCreateTopics(r *row) []byte {
 	req := &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 60_000}
-	for i := range namesPerTopic * t.row.Partitions {
+	for i := range namesPerTopic * r.Partitions {
 		req.Topics = append(req.Topics, kmsg.CreateTopicsRequestTopic{
 			Topic: fmt.Sprint("turn-", i), NumPartitions: 1, ReplicationFactor: 1,
 		})
 	}
+	return frameOf(req)
+}
+
+// pingDuring sends ApiVersions each millisecond while work uses another connection. The longest
+// wait for a response is an upper bound of the loop's longest turn.
+func (t *trial) pingDuring(ctx context.Context, work func(net.Conn) error) ([]result, error) {
 	var conns [2]net.Conn
 	for i := range conns {
 		c, err := net.Dial("tcp", t.cluster.nodes[0].Addr)
@@ -44,17 +80,10 @@ func measureLongestTurn(ctx context.Context, t *trial) ([]result, error) {
 		defer context.AfterFunc(ctx, func() { c.Close() })()
 		conns[i] = c
 	}
-	create, ping := frameOf(req), frameOf(&kmsg.ApiVersionsRequest{})
-	var response []byte
-	created := make(chan error, 1)
-	go func() {
-		var err error
-		response, err = exchangeFrames(conns[0], create)
-		sleep(ctx, t.row.For)
-		created <- err
-	}()
+	ping, ended := frameOf(&kmsg.ApiVersionsRequest{}), make(chan error, 1)
+	go func() { ended <- work(conns[0]) }()
 	var r result
-	for ; r.Count == 0 || len(created) == 0; r.Count++ {
+	for ; r.Count == 0 || len(ended) == 0; r.Count++ {
 		began := time.Now()
 		if _, err := exchangeFrames(conns[1], ping); err != nil {
 			return nil, err
@@ -62,10 +91,7 @@ func measureLongestTurn(ctx context.Context, t *trial) ([]result, error) {
 		r.WorstMs = max(r.WorstMs, ms(time.Since(began)))
 		sleep(ctx, time.Millisecond)
 	}
-	if err := <-created; err != nil {
-		return nil, err
-	}
-	return []result{r}, checkCreated(response, t.row.Partitions)
+	return []result{r}, <-ended
 }
 
 func exchangeFrames(c net.Conn, request []byte) ([]byte, error) {

@@ -61,6 +61,8 @@ func runChild(args []string) bool {
 		serveKfake()
 	case "serve-ceiling":
 		serveCeiling(arg)
+	case "serve-bare":
+		serveBare(arg)
 	case "probe":
 		runProbe(arg)
 	case "load":

@@ -51,7 +51,11 @@ func startMixed(j job) *mixed {
 	x := &mixed{job: j}
 	x.phase.Store(new(phase))
 	x.producers = x.connectProducers()
-	x.joinGroups()
+	if j.Bare {
+		x.subscribe()
+	} else {
+		x.joinGroups()
+	}
 	toEach := time.Duration(j.Row.Partitions) * time.Duration(1e9/j.Row.Rate)
 	for began := time.Now(); ; {
 		pass := x.run(j.Row.Rate, max(j.Row.WarmUp, toEach), 1)[0]
@@ -180,16 +184,20 @@ func (x *mixed) consume(group int, client *kgo.Client) {
 			}
 			log.Print(err)
 		})
-		now, p := time.Now(), x.phase.Load()
+		now := time.Now()
 		fetches.EachRecord(func(r *kgo.Record) {
-			if r.Offset%mixedRecords != mixedRecords-1 {
-				return
-			}
-			i := int(r.Offset/mixedRecords)*x.Row.Partitions + int(r.Partition)
-			if i >= p.first && p.took[group][i-p.first] == 0 { // a rebalance repeats records
-				p.took[group][i-p.first] = now.Sub(p.due(i))
-				x.pending.Done()
+			if r.Offset%mixedRecords == mixedRecords-1 {
+				x.receive(group, r.Partition, r.Offset, now)
 			}
 		})
+	}
+}
+
+// receive records that a group has the batch with an offset.
+func (x *mixed) receive(group int, partition int32, offset int64, now time.Time) {
+	p, i := x.phase.Load(), int(offset/mixedRecords)*x.Row.Partitions+int(partition)
+	if i >= p.first && p.took[group][i-p.first] == 0 { // a rebalance repeats records
+		p.took[group][i-p.first] = now.Sub(p.due(i))
+		x.pending.Done()
 	}
 }

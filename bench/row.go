@@ -19,10 +19,11 @@ const (
 	loneKind  = "lone"  // one Produce request at a time, with pauses
 	mixedKind = "mixed" // many producers and consumers
 
-	scatteredKind   = "scattered"   // pre-built Produce requests, each for ten random partitions
-	keyedKind       = "keyed"       // a stock producer of records with keys that repeat
-	commitKind      = "commit"      // stock clients that commit offsets
-	transactionKind = "transaction" // stock transactional producers
+	scatteredKind   = "scattered"    // pre-built Produce requests, each for ten random partitions
+	keyedKind       = "keyed"        // a stock producer of records with keys that repeat
+	commitKind      = "commit"       // stock clients that commit offsets
+	offsetFetchKind = "offset-fetch" // pre-built OffsetFetch requests
+	transactionKind = "transaction"  // stock transactional producers
 
 	endToEndKind = "end-to-end" // the mixed load at several rates
 	serialKind   = "serial"     // one Produce request at a time, without pauses
@@ -62,6 +63,7 @@ type row struct {
 	retention int64    // retention.bytes; 0 is the default
 	store     storeKind
 	roundTrip time.Duration                       // between its nodes; 0: they are not apart
+	objects   []string                            // that a bare broker relays
 	prepare   func(context.Context, *trial) error // runs once, before the warm-up
 	measure   func(context.Context, *trial) ([]result, error)
 	figures   []figure

@@ -7,16 +7,17 @@ import (
 
 // Rows that flags or the README refer to.
 const (
-	startupRow     = "startup"
-	throughputRow  = "franz-go acks=all 1 KiB"
-	latencyRow     = "produce latency"
-	restartRow     = "restart"
-	mixedRow       = "mixed load, 3 nodes"
-	endToEndRow    = "end-to-end latency, 3 nodes"
-	sustainedOne   = "sustained writes, 1 node"
-	sustainedThree = "sustained writes, 3 nodes"
-	crashRow       = "Java client, kill -9"
-	silenceRow     = "Java client, silent broker"
+	startupRow      = "startup"
+	throughputRow   = "franz-go acks=all 1 KiB"
+	smallRecordsRow = "franz-go acks=all 100 B"
+	latencyRow      = "produce latency"
+	restartRow      = "restart"
+	mixedRow        = "mixed load, 3 nodes"
+	endToEndRow     = "end-to-end latency, 3 nodes"
+	sustainedOne    = "sustained writes, 1 node"
+	sustainedThree  = "sustained writes, 3 nodes"
+	crashRow        = "Java client, kill -9"
+	silenceRow      = "Java client, silent broker"
 )
 
 const (
@@ -65,6 +66,7 @@ func allRows() []row {
 	light.Name, light.Kind, light.For = endToEndRow, endToEndKind, 20*time.Second // each sends once
 	light.figures = []figure{median, p99, coresUsed, compilers, capacity}
 	light.goals = []goal{atMostOfKafka(p99, 0.2)}
+	mixed.limitByBare(cpuPerGB)
 	one := sustainedRow(sustainedOne, 1, 3072*mib,
 		atLeastOf(kafka, throughput, 2), atMostOfKafka(cpuPerGB, 0.4))
 	three := sustainedRow(sustainedThree, 3, 1024*mib,
@@ -78,7 +80,7 @@ func allRows() []row {
 	replicated := scatteredRow(scattered+", 3 nodes", 3, atLeast(durableShare, 0.4))
 	return slices.Concat([]row{simulator, startup}, oneNodeRows(), readRows(), []row{durable},
 		everydayRows(), []row{latency, one, perfTestRow(), restart, three}, threeNodeRows(),
-		[]row{replicated, mixed, light}, distanceRows(),
+		offsetFetchRows(), []row{replicated, mixed, light}, distanceRows(),
 		failoverRows(), []row{idleRow(), deletionRow(), longestTurnRow()}, tieredRows())
 }
 
@@ -92,7 +94,7 @@ func oneNodeRows() []row {
 		{Name: "franz-go acks=1 1 KiB", Kind: franzKind, Acks: 1, Size: kib, Bytes: 768 * mib},
 		{Name: "franz-go acks=1 100 B", Kind: franzKind, Acks: 1, Size: 100, Bytes: 96 * mib},
 		{Name: throughputRow, Kind: franzKind, Acks: all, Size: kib, Bytes: 768 * mib, rounds: 5},
-		{Name: "franz-go acks=all 100 B", Kind: franzKind, Acks: all, Size: 100, Bytes: 96 * mib},
+		{Name: smallRecordsRow, Kind: franzKind, Acks: all, Size: 100, Bytes: 96 * mib},
 		{Name: "franz-go acks=all 1 KiB, TLS", Kind: franzKind, Acks: all, Size: kib, Bytes: 512 * mib,
 			TLS: true, peers: kafkaOnly},
 		{Name: "produce 1 KiB, no pipelining", Kind: rawKind, Acks: 1, Size: kib, Window: 1,
@@ -119,6 +121,9 @@ func oneNodeRows() []row {
 		r.figures = append([]figure{throughput, cpuPerGB}, r.figures...)
 		if r.Fill > 0 {
 			r.measure = measureReads
+		}
+		if r.Name == smallRecordsRow {
+			r.limitByBare(throughput)
 		}
 		if r.peers != nil {
 			continue
@@ -153,6 +158,8 @@ func threeNodeRows() []row {
 			r.measure = measureWrites
 		}
 	}
+	rows[1].limitByBare(throughput)
+	rows[3].limitByBare(fsyncs)
 	return rows
 }
 

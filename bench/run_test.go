@@ -124,12 +124,14 @@ func checkRowsRun(t *testing.T, rows []row) {
 				cpuPerGB.name, consumerCPU.name, storeCPU.name, fsyncs.name, uploaded.name,
 				coresUsed.name, compilers.name, capacity.name,
 			}
-			if f.of(&m) <= 0 && f.unit != ofCore && !slices.Contains(canBeZero, f.name) {
+			if f.of(&m) <= 0 && f.unit != ofCore && !slices.Contains(canBeZero, f.name) &&
+				f.name != fsyncs.limit().name {
 				t.Errorf("%s: %s is %g", row.Name, f.name, f.of(&m))
 			}
 		}
 		if row.Kind != "" && row.Kind != loneKind && row.section != &mixedSection && m.Segments < 2 &&
-			row.Kind != scatteredKind && row.Kind != commitKind && row.Codec == "" { // these write less
+			row.Kind != scatteredKind && row.Kind != commitKind && row.Kind != offsetFetchKind &&
+			row.Codec == "" { // these write less
 			t.Errorf("%s crossed no segment boundary: %+v", row.Name, m)
 		}
 		if row.Kind == fetchKind && (m.Bytes < leastBytes || m.Count < m.Bytes/mib+2) {

@@ -15,12 +15,14 @@ import (
 
 // scatteredRow writes small batches to many partitions, with flush.messages=1 and without.
 func scatteredRow(name string, nodes int, goals ...goal) row {
-	return row{
+	r := row{
 		Name: name, section: &durableSection, peers: kafkaOnly, nodes: nodes, Kind: scatteredKind,
 		prepare: createOwnTopic, measure: measureScattered, warmed: true, rounds: 5, last: true,
 		Partitions: 500, Connections: 16, Acks: all, Size: 1200, For: 2 * time.Second, Bytes: 512 * mib,
 		figures: []figure{requestRate, median, p99, unflushedRate, durableShare}, goals: goals,
 	}
+	r.limitByBare(requestRate, durableShare)
+	return r
 }
 
 func createOwnTopic(ctx context.Context, t *trial) error { return t.createTopic(ctx, t.row) }

@@ -18,6 +18,7 @@ const (
 	kafka          = "kafka"
 	kfakeProgram   = "kfake"
 	ceilingProgram = "ceiling"
+	bareProgram    = "bare" // it is no server of its own: see limitByBare
 )
 
 // server is one of the programs, in one of the ways to run it.

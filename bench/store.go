@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -24,6 +25,10 @@ type store interface {
 	properties() []string
 	// segments returns the objects that have the records of a segment, in the order of their keys.
 	segments(ctx context.Context) ([]object, error)
+	// locate returns the path or the URL at which a program without credentials reads a segment.
+	locate(ctx context.Context, o object) (string, error)
+	// copyPlainly stores so many bytes under a key, durably, and reads them back.
+	copyPlainly(ctx context.Context, key string, from *os.File, size int64) error
 	// pids are those of the store's server, if it has one.
 	pids() []int
 	stop()
@@ -93,6 +98,36 @@ func (d directory) properties() []string {
 
 func (d directory) segments(context.Context) ([]object, error) {
 	return logFiles(filepath.Join(string(d), "kafka-tiered-storage", topic+"-0-*"))
+}
+
+func (d directory) locate(_ context.Context, o object) (string, error) {
+	paths, err := filepath.Glob(filepath.Join(string(d), "kafka-tiered-storage", "*", o.key))
+	if len(paths) != 1 {
+		return "", errors.Join(err, fmt.Errorf("the store has %d files named %s", len(paths), o.key))
+	}
+	return paths[0], nil
+}
+
+func (d directory) copyPlainly(_ context.Context, key string, from *os.File, size int64) error {
+	file, err := os.Create(filepath.Join(string(d), key))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if _, err := io.CopyN(file, from, size); err != nil {
+		return err
+	}
+	if err := file.Sync(); err != nil {
+		return err
+	}
+	_, err = discard(io.NewSectionReader(file, 0, size), make([]byte, mib))
+	return err
+}
+
+// discard reads r to its end. The wrapper hides the ReadFrom of io.Discard, which reads only 8 KiB
+// at a time.
+func discard(r io.Reader, buffer []byte) (int64, error) {
+	return io.CopyBuffer(struct{ io.Writer }{io.Discard}, r, buffer)
 }
 
 func (directory) pids() []int { return nil }

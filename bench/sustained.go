@@ -16,13 +16,15 @@ var promptRetention = []string{"log.retention.check.interval.ms=500"}
 // broker several seconds to write a segment back before it is deleted.
 func sustainedRow(name string, nodes int, retention int64, goals ...goal) row {
 	const unlimited = 1 << 50
-	return row{
+	r := row{
 		Name: name, section: &sustainedSection, measure: measureSustained, peers: kafkaOnly,
 		Kind: franzKind, Acks: all, Size: kib, For: headlineRound, Bytes: unlimited,
 		Segment: 1024 * mib, retention: retention, settings: promptRetention,
 		nodes: nodes, warmed: true,
 		figures: []figure{throughput, cpuPerGB, compilers}, goals: goals,
 	}
+	r.limitByBare(throughput, cpuPerGB)
+	return r
 }
 
 // measureSustained is measureWrites with a short warm-up for a server without a JIT compiler.

@@ -54,6 +54,8 @@ func (r *report) cell(row, server string, f figure) string {
 		return "failed"
 	case len(s) == 0 || s[len(s)-1] == 0 && f.name == loopTime.name: // only lockstepd has a loop
 		return ""
+	case f.isLimit() && server != lockstepd: // only its rounds measure limits
+		return ""
 	case f.name == compilers.name && server != kafka:
 		return ""
 	}
@@ -70,13 +72,13 @@ func (r *report) ratio(row, server, other string, f figure) string {
 
 // goalTable has a line for each goal of the rows, and counts the outcomes.
 func (r *report) goalTable(rows []row) (table, map[string]int) {
-	t := table{{"Row", "Goal", "Measured", "Outcome"}}
+	t := table{{"Row", "Goal", "Measured", "Limit", "Outcome"}}
 	outcomes := map[string]int{}
 	for _, row := range rows {
 		for _, g := range row.goals {
 			measured, outcome := g.check(r, row.Name)
 			outcomes[outcome]++
-			t = append(t, []string{row.Name, g.String(), measured, outcome})
+			t = append(t, []string{row.Name, g.String(), measured, g.limit(r, row.Name), outcome})
 		}
 	}
 	return t, outcomes

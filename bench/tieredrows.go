@@ -14,10 +14,12 @@ func tieredRows() []row {
 	fromDirectory.measure, fromDirectory.peers = measureCatchUp, kafkaOnly
 	fromDirectory.figures = []figure{throughput, cpuPerGB, consumerCPU}
 	fromDirectory.goals = []goal{atLeastOf(kafka, throughput, 2)}
+	fromDirectory.limitBy(measureRelay, throughput, cpuPerGB)
 
 	fromS3.Name, fromS3.store, fromS3.measure = "tiered catch-up read, S3", s3Store, measureDownloads
 	fromS3.figures = []figure{throughput, cpuPerGB, consumerCPU, storeCPU, plainDownload, ofDownload}
 	fromS3.goals = []goal{atLeast(ofDownload, 70)}
+	fromS3.limitBy(measureRelay, throughput, cpuPerGB)
 
 	newReplica := row{
 		Name: "tiered new replica", store: directoryStore, measure: measureJoins,
@@ -37,7 +39,7 @@ func tieredRows() []row {
 }
 
 func uploadRow(kind storeKind) row {
-	return row{
+	r := row{
 		Name: "tiered produce latency, " + string(kind), store: kind,
 		prepare: prepareUploads, measure: measureUploads,
 		Kind: pacedKind, Acks: all, Size: 16 * kib, Rate: 40, Segment: 16 * mib, For: 3 * time.Second,
@@ -45,6 +47,8 @@ func uploadRow(kind storeKind) row {
 		figures: []figure{p99, untieredP99, ofUntiered, uploaded},
 		goals:   []goal{below(ofUntiered, 1.5).given(atLeast(uploaded, 50))},
 	}
+	r.limitBy(measureBesidePlainCopies, p99)
+	return r
 }
 
 var (

@@ -35,6 +35,9 @@ func (r row) withTopic(settings map[string]string) *row {
 }
 
 func (c *cluster) alterTopic(ctx context.Context, settings map[string]string) error {
+	if c.program == bareProgram {
+		return c.alterBare(ctx, settings)
+	}
 	var changes []kadm.AlterConfig
 	for key, value := range settings {
 		changes = append(changes, kadm.AlterConfig{Name: key, Value: &value})

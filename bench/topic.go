@@ -24,6 +24,9 @@ func (c *cluster) createTopic(ctx context.Context, r *row) error {
 	if c.program == ceilingProgram {
 		return nil
 	}
+	if c.program == bareProgram {
+		return c.restartBare(ctx, r)
+	}
 	if left := c.files(topic + "-*"); len(left) > 0 { // TopicAlreadyExists is no error below
 		return fmt.Errorf("an earlier topic has left %s", left[0])
 	}
@@ -161,6 +164,9 @@ func (c *cluster) deleteTopic(ctx context.Context) error {
 	if c.program == ceilingProgram { // whose file has no name
 		c.nodes[0].Kill()
 		return c.nodes[0].start()
+	}
+	if c.program == bareProgram {
+		return c.stopBare()
 	}
 	err := c.admin(func(_ *kgo.Client, admin *kadm.Client) error {
 		_, err := admin.DeleteTopic(ctx, topic)

@@ -96,6 +96,7 @@ func (t *trial) job(r *row) job {
 	c := t.cluster
 	j := job{Row: *r, PIDs: c.pids(), Ceiling: c.program == ceilingProgram, Dir: c.dir, Filled: t.filled}
 	j.WarmUpLimit, j.namespace = t.warmUpLimit(), t.runner.loadNamespace
+	j.Bare = c.program == bareProgram
 	if c.remote != nil {
 		j.Store = c.remote.pids()
 	}

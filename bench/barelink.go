@@ -1,0 +1,72 @@
+package main
+
+import (
+	"bufio"
+	"encoding/binary"
+	"io"
+	"net"
+	"slices"
+	"sync"
+)
+
+// bareLink is a connection of a bare broker. One goroutine reads it, and any may write.
+type bareLink struct {
+	conn net.Conn
+	in   *bufio.Reader
+	mu   sync.Mutex
+	out  *bufio.Writer
+}
+
+func newBareLink(conn net.Conn) *bareLink {
+	const size = 32 * kib
+	return &bareLink{
+		conn: conn, in: bufio.NewReaderSize(conn, size), out: bufio.NewWriterSize(conn, size),
+	}
+}
+
+// read calls handle for each frame until the connection ends. A frame includes its size, and is
+// valid during the call.
+func (l *bareLink) read(handle func(from *bareLink, frame []byte, out *outbox)) {
+	defer l.conn.Close()
+	var frame []byte
+	var out outbox
+	for {
+		head, err := l.in.Peek(4)
+		if err != nil {
+			return
+		}
+		size := 4 + int(binary.BigEndian.Uint32(head))
+		frame = slices.Grow(frame[:0], size)[:size]
+		if _, err := io.ReadFull(l.in, frame); err != nil {
+			return
+		}
+		if handle(l, frame, &out); l.in.Buffered() == 0 || size > l.in.Size() {
+			out.flush()
+		}
+	}
+}
+
+// outbox is the links to which a goroutine has written. It flushes them before it waits, so the
+// frames that are ready together share a system call.
+type outbox []*bareLink
+
+// send ignores errors: the link's reader sees them too.
+func (o *outbox) send(l *bareLink, parts ...[]byte) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, p := range parts {
+		l.out.Write(p)
+	}
+	if !slices.Contains(*o, l) {
+		*o = append(*o, l)
+	}
+}
+
+func (o *outbox) flush() {
+	for _, l := range *o {
+		l.mu.Lock()
+		l.out.Flush()
+		l.mu.Unlock()
+	}
+	*o = (*o)[:0]
+}
