@@ -5,7 +5,7 @@ go 1.26.0
 replace github.com/lockstep/lockstep => ../
 
 require (
-	github.com/klauspost/compress v1.20.3
+	github.com/klauspost/compress v1.21.0
 	github.com/lockstep/lockstep v0.0.0-00010101000000-000000000000
 	github.com/minio/minio-go/v7 v7.4.1
 	github.com/pierrec/lz4/v4 v4.1.33

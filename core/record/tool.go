@@ -158,7 +158,8 @@ func encoderOf(c Codec, level int) toolKind {
 		k.level = int(lz4.Level1) << (max(1, min(level, 9)) - 1)
 	case c == Zstd:
 		if k = zstdEncoder; level != DefaultLevel {
-			k.level = int(zstd.EncoderLevelFromZstd(level))
+			// The library's last level is up to 40 times slower than this one.
+			k.level = int(min(zstd.EncoderLevelFromZstd(level), zstd.SpeedBestCompression))
 		}
 		for k.level > int(zstd.SpeedDefault) && k.cost() > shared.currentLimits().encoder {
 			k.level--
