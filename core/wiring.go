@@ -338,10 +338,6 @@ func (b *Broker) txnNeeds() txn.Needs {
 	}
 }
 
-func (b *Broker) topicMinISR(topic string) int {
-	return int(b.topicConfig(topic).Long("min.insync.replicas"))
-}
-
 func (b *Broker) topicConfig(topic string) config.TopicConfig {
 	return api.TopicConfig(b.cfg, b.loader.Image(), topic)
 }
