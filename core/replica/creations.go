@@ -33,6 +33,33 @@ func (m *Manager) endCreations() {
 	c := m.creations
 	m.creations = creations{}
 	if len(c.ids) > 0 {
-		c.pace.Each(len(c.ids), func(i int) { m.settleDir(c.ids[i]) }, m.endDirWork)
+		c.pace.Each(len(c.ids), func(i int) {
+			m.creationQueue.waiting = append(m.creationQueue.waiting, c.ids[i])
+			m.admitCreations()
+		}, m.endDirWork)
+	}
+}
+
+// mostCreations bounds the postponed logs that the broker creates at a time. Each takes dozens of
+// disk operations, and a request waits for the completions that are ahead of it in the loop.
+const mostCreations = 128
+
+// creationQueue is the postponed logs of all deltas, from their slices until they exist.
+type creationQueue struct {
+	waiting []event.Partition
+	running map[event.Partition]bool // Invariant: each is busy
+}
+
+func (m *Manager) admitCreations() {
+	q := &m.creationQueue
+	for len(q.waiting) > 0 && len(q.running) < mostCreations {
+		id := q.waiting[0]
+		q.waiting = q.waiting[1:]
+		if m.settleDir(id); m.busy[id] {
+			if q.running == nil {
+				q.running = map[event.Partition]bool{}
+			}
+			q.running[id] = true
+		}
 	}
 }

@@ -93,7 +93,9 @@ func (m *Manager) AfterDirWork(f func()) { m.afterDirWork = append(m.afterDirWor
 
 // onDirDone needs no error: storage has reported a failure, and HasLost knows the partition.
 func (m *Manager) onDirDone(id event.Partition) {
+	delete(m.creationQueue.running, id)
 	m.settleDir(id)
+	m.admitCreations()
 	m.endDirWork()
 }
 

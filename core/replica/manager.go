@@ -118,6 +118,7 @@ type Manager struct {
 	partitions    []*Partition             // by id; the same as byID
 	busy          map[event.Partition]bool // a log directory is being made or removed
 	creations     creations
+	creationQueue creationQueue
 	afterDirWork  []func()                            // called when one of them was
 	preferred     map[event.Partition]*storage.LogDir // where an administrator wants replicas that are not there yet
 	deletedTopics map[[16]byte]deletedTopic           // by id; see noteDeletedTopics
