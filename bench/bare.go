@@ -42,20 +42,22 @@ func serveBare(arg string) {
 	if b.TLSAddrs != nil {
 		own, err := tls.LoadX509KeyPair(b.Certificate, b.Certificate)
 		must("reading the certificate", err)
-		config := &tls.Config{Certificates: []tls.Certificate{own}}
-		secure, err := tls.Listen("tcp", b.TLSAddrs[b.Index], config)
+		secure, err := net.Listen("tcp", b.TLSAddrs[b.Index])
 		must("listening", err)
-		go b.accept(secure)
+		go b.accept(secure, &tls.Config{Certificates: []tls.Certificate{own}})
 	}
 	plain, err := net.Listen("tcp", b.Addrs[b.Index])
 	must("listening", err)
-	b.accept(plain)
+	b.accept(plain, nil)
 }
 
-func (b *bare) accept(l net.Listener) {
+func (b *bare) accept(l net.Listener, secure *tls.Config) {
 	for {
 		conn, err := l.Accept()
 		must("accepting", err)
+		if conn = withRawCalls(conn); secure != nil {
+			conn = tls.Server(conn, secure)
+		}
 		go newBareLink(conn).read(b.onRequest)
 	}
 }
@@ -179,7 +181,8 @@ func (b *bare) dialFollowers() (followers []*bareFollower) {
 		}
 		conn, err := net.Dial("tcp", addr)
 		must("dialing a follower", err)
-		f := &bareFollower{link: newBareLink(conn), waiting: make(chan *bareReply, mostInFlight)}
+		link := newBareLink(withRawCalls(conn))
+		f := &bareFollower{link: link, waiting: make(chan *bareReply, mostInFlight)}
 		go f.link.read(func(_ *bareLink, _ []byte, out *outbox) { (<-f.waiting).release(out) })
 		followers = append(followers, f)
 	}

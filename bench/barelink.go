@@ -9,6 +9,8 @@ import (
 	"sync"
 )
 
+const bareBuffer = 32 * kib
+
 // bareLink is a connection of a bare broker. One goroutine reads it, and any may write.
 type bareLink struct {
 	conn net.Conn
@@ -18,9 +20,8 @@ type bareLink struct {
 }
 
 func newBareLink(conn net.Conn) *bareLink {
-	const size = 32 * kib
 	return &bareLink{
-		conn: conn, in: bufio.NewReaderSize(conn, size), out: bufio.NewWriterSize(conn, size),
+		conn: conn, in: bufio.NewReaderSize(conn, bareBuffer), out: bufio.NewWriterSize(conn, bareBuffer),
 	}
 }
 
@@ -40,7 +41,7 @@ func (l *bareLink) read(handle func(from *bareLink, frame []byte, out *outbox)) 
 		if _, err := io.ReadFull(l.in, frame); err != nil {
 			return
 		}
-		if handle(l, frame, &out); l.in.Buffered() == 0 || size > l.in.Size() {
+		if handle(l, frame, &out); l.in.Buffered() == 0 || size > bareBuffer {
 			out.flush()
 		}
 	}
