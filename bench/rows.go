@@ -67,10 +67,8 @@ func allRows() []row {
 	light.figures = []figure{median, p99, coresUsed, compilers, capacity}
 	light.goals = []goal{atMostOfKafka(p99, 0.2)}
 	mixed.limitByBare(cpuPerGB)
-	one := sustainedRow(sustainedOne, 1, 3072*mib,
-		atLeastOf(kafka, throughput, 2), atMostOfKafka(cpuPerGB, 0.4))
-	three := sustainedRow(sustainedThree, 3, 1024*mib,
-		atLeastOf(kafka, throughput, 3), atMostOfKafka(cpuPerGB, 0.3))
+	one := sustainedRow(sustainedOne, 1, 3072*mib, nearLimit(throughput), nearLimit(cpuPerGB))
+	three := sustainedRow(sustainedThree, 3, 1024*mib, nearLimit(throughput), nearLimit(cpuPerGB))
 	simulator := row{
 		Name: "simulator", section: &simulatorSection, measure: measureSimulator,
 		seeds: 200, rounds: 1, figures: []figure{seedRate, simulatedSpeed},
@@ -142,7 +140,7 @@ func threeNodeRows() []row {
 			figures: []figure{throughput, cpuPerGB}},
 		{Name: "franz-go acks=all 1 KiB, 3 nodes, flush.messages=1", Kind: franzKind,
 			Bytes: 192 * mib, Topic: flushEach,
-			figures: []figure{throughput, cpuPerGB}, goals: []goal{atLeastOf(kafka, throughput, 3)}},
+			figures: []figure{throughput, cpuPerGB}, goals: []goal{nearLimit(throughput)}},
 		{Name: "produce 1 KiB, 64 connections, 3 nodes, flush.messages=1", Kind: rawKind,
 			Connections: 64, Window: 1, Bytes: 32 * mib, Topic: flushEach,
 			figures: []figure{requestRate}, goals: []goal{atLeastOf(kafka, requestRate, 3)}},

@@ -47,6 +47,9 @@ func uploadRow(kind storeKind) row {
 		figures: []figure{p99, untieredP99, ofUntiered, uploaded},
 		goals:   []goal{below(ofUntiered, 1.5).given(atLeast(uploaded, 50))},
 	}
+	if kind == s3Store { // the server shares the cores, so even plain copies raise the p99 by more
+		r.goals = []goal{nearLimit(p99).given(atLeast(uploaded, 50))}
+	}
 	r.limitBy(measureBesidePlainCopies, p99)
 	return r
 }
