@@ -25,7 +25,7 @@ type bare struct {
 	syncer    *bareSyncer // nil without flush.messages
 	followers func() []*bareFollower
 	chunks    func() <-chan []byte
-	consumers [mixedGroups * mixedMembers]atomic.Pointer[bareLink]
+	consumers [mixedGroups * mixedMembers]atomic.Pointer[bareConn]
 }
 
 // serveBare is the process of a bare broker.
@@ -58,7 +58,7 @@ func (b *bare) accept(l net.Listener, secure *tls.Config) {
 		if conn = withRawCalls(conn); secure != nil {
 			conn = tls.Server(conn, secure)
 		}
-		go newBareLink(conn).read(b.onRequest)
+		go newBareConn(conn).read(b.onRequest)
 	}
 }
 
@@ -71,7 +71,7 @@ const (
 )
 
 // onRequest gets a frame with its size.
-func (b *bare) onRequest(from *bareLink, frame []byte, out *outbox) {
+func (b *bare) onRequest(from *bareConn, frame []byte, out *outbox) {
 	key := int16(binary.BigEndian.Uint16(frame[4:]))
 	if key == subscribeKey {
 		b.consumers[frame[6]].Store(from)
@@ -151,10 +151,10 @@ func decompress(batch []byte) {
 type bareReply struct {
 	waits  atomic.Int32
 	frames [][]byte
-	links  []*bareLink // of each frame
+	links  []*bareConn // of each frame
 }
 
-func (r *bareReply) add(frame []byte, to *bareLink) {
+func (r *bareReply) add(frame []byte, to *bareConn) {
 	r.frames, r.links = append(r.frames, frame), append(r.links, to)
 }
 
@@ -169,7 +169,7 @@ func (r *bareReply) release(out *outbox) {
 // bareFollower is the connection to another node, which responds to each request in order.
 type bareFollower struct {
 	mu      sync.Mutex
-	link    *bareLink
+	link    *bareConn
 	waiting chan *bareReply
 }
 
@@ -181,9 +181,9 @@ func (b *bare) dialFollowers() (followers []*bareFollower) {
 		}
 		conn, err := net.Dial("tcp", addr)
 		must("dialing a follower", err)
-		link := newBareLink(withRawCalls(conn))
+		link := newBareConn(withRawCalls(conn))
 		f := &bareFollower{link: link, waiting: make(chan *bareReply, mostInFlight)}
-		go f.link.read(func(_ *bareLink, _ []byte, out *outbox) { (<-f.waiting).release(out) })
+		go f.link.read(func(_ *bareConn, _ []byte, out *outbox) { (<-f.waiting).release(out) })
 		followers = append(followers, f)
 	}
 	return followers

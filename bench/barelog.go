@@ -9,6 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// writeBackBytes is the step in which a log with retention goes to the disk ahead of its fsync.
+const writeBackBytes = 16 * mib
+
 // bareLog is the segments of a partition of a bare broker.
 type bareLog struct {
 	config *bareConfig
@@ -43,7 +46,11 @@ func (l *bareLog) append(batch []byte) (offset int64) {
 	binary.BigEndian.PutUint64(batch, uint64(offset))
 	_, err := l.active.Write(batch)
 	must("appending", err)
+	before := l.size
 	l.size += int64(len(batch))
+	if l.config.Retained > 0 && l.size/writeBackBytes > before/writeBackBytes {
+		go startWriteBack(l.active)
+	}
 	l.next += int64(binary.BigEndian.Uint32(batch[batchLastDeltaAt:])) + 1
 	return offset
 }

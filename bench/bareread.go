@@ -78,7 +78,7 @@ func checkBatches(p []byte) (end int) {
 }
 
 // fetch responds with the next chunk, whatever the request's offset is.
-func (b *bare) fetch(req *kmsg.FetchRequest, correlation []byte, to *bareLink, out *outbox) {
+func (b *bare) fetch(req *kmsg.FetchRequest, correlation []byte, to *bareConn, out *outbox) {
 	chunk, isThere := <-b.chunks()
 	if !isThere {
 		time.Sleep(time.Duration(req.MaxWaitMillis) * time.Millisecond)
@@ -105,13 +105,13 @@ func (x *mixed) subscribe() {
 	for consumer := range mixedGroups * mixedMembers {
 		request := withSize([]byte{0, 0, 0, 0, subscribeKey >> 8, 0, byte(consumer)}, 0)
 		for node := range x.Addrs {
-			link := newBareLink(x.connect(int32(node)))
+			link := newBareConn(x.connect(int32(node)))
 			// The response to a second request shows that the node has the first.
 			_, err := link.conn.Write(request)
 			must("subscribing", err)
 			_, err = exchangeFrames(link.conn, frameOf(&kmsg.ApiVersionsRequest{}))
 			must("subscribing", err)
-			go link.read(func(_ *bareLink, frame []byte, out *outbox) {
+			go link.read(func(_ *bareConn, frame []byte, out *outbox) {
 				partition, offset := binary.BigEndian.Uint32(frame[4:]), binary.BigEndian.Uint64(frame[8:])
 				x.receive(consumer/mixedMembers, int32(partition), int64(offset), time.Now())
 				out.send(link, request)

@@ -39,19 +39,12 @@ func serveCeiling(dir string) {
 	}
 	os.Stdout.WriteString(listener.Addr().String() + "\n")
 	c := &ceiling{file: file}
-	for {
-		conn, err := listener.Accept()
-		if err != nil {
-			log.Fatal(err)
-		}
-		go c.serve(conn.(*net.TCPConn))
-	}
+	accept(listener, func(conn net.Conn) { c.serve(conn.(*net.TCPConn)) })
 }
 
 // serve takes all requests that have arrived at once. Their batches share one write to the file,
 // and their responses one write to the socket.
 func (c *ceiling) serve(conn *net.TCPConn) {
-	defer conn.Close()
 	buffer, held := make([]byte, ceilingReadBytes), 0
 	var batches [][]byte
 	var responses []byte
@@ -67,7 +60,9 @@ func (c *ceiling) serve(conn *net.TCPConn) {
 				err = c.fetch(conn, frame)
 				continue
 			}
-			batches = append(batches, checked(batchOf(frame)))
+			batch := batchOf(frame)
+			checkCRC(batch)
+			batches = append(batches, batch)
 			responses = append(responseHead(responses, frame, int64(4+len(body))), body[:]...)
 		}
 		if len(batches) > 0 {
@@ -93,13 +88,6 @@ func cutFrame(p []byte) (frame, rest []byte) {
 // responseHead appends the size of a response, and the correlation id of its request.
 func responseHead(to, request []byte, size int64) []byte {
 	return append(binary.BigEndian.AppendUint32(to, uint32(size)), request[4:8]...)
-}
-
-func checked(batch []byte) []byte {
-	if crc32.Checksum(batch[batchBodyFrom:], castagnoli) != binary.BigEndian.Uint32(batch[17:]) {
-		log.Fatal("ceiling: bad CRC")
-	}
-	return batch
 }
 
 func (c *ceiling) append(batches [][]byte) {

@@ -57,3 +57,7 @@ func setCork(raw syscall.RawConn, value int) {
 		}
 	})
 }
+
+func startWriteBack(file *os.File) {
+	_ = unix.SyncFileRange(int(file.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WRITE) // an error stays for fsync
+}

@@ -11,3 +11,5 @@ import (
 func writeVector(*os.File, [][]byte, int64) (int, error) { return 0, errors.ErrUnsupported }
 
 func sendFile(*net.TCPConn, []byte, *os.File, int64, int) error { return errors.ErrUnsupported }
+
+func startWriteBack(*os.File) {}

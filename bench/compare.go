@@ -17,6 +17,7 @@ const tolerance = 5
 func (f figure) direction() float64 {
 	ofOthers := []string{
 		plainFsync.name, plainDownload.name, plainRoundTrip.name, consumerCPU.name, storeCPU.name,
+		crcPass.name,
 	}
 	if slices.Contains(ofOthers, f.name) || f.isLimit() {
 		return 0

@@ -34,7 +34,8 @@ func distanceRows() (rows []row) {
 			nodes: 3, roundTrip: ms * time.Millisecond, warmed: true,
 			Kind: rawKind, Acks: all, Size: 512 * kib, Connections: 4, Window: 4,
 			Bytes: 384 * mib, For: 3 * time.Second,
-			figures: []figure{median, p99, plainRoundTrip, partitionRate, cpuPerGB, plainDownload},
+			figures: []figure{median, p99, plainRoundTrip, partitionRate, cpuPerGB, plainDownload,
+				compilers},
 		})
 	}
 	rows[0].goals = []goal{below(median, 72), below(p99, 85), atLeast(partitionRate, 45)}
@@ -47,6 +48,7 @@ func measureDistant(ctx context.Context, t *trial) ([]result, error) {
 	links.roundTrip.Store(int64(t.row.roundTrip))
 	light := *t.row
 	light.Kind, light.Size, light.Connections = lightKind, kib, 20
+	light.For *= 2 // for a p99 of more than a thousand writes
 	if err := t.createTopic(ctx, t.row); err != nil {
 		return nil, err
 	}
@@ -64,6 +66,7 @@ func measureDistant(ctx context.Context, t *trial) ([]result, error) {
 	}
 	r := &results[0]
 	r.MedianMs, r.P99Ms = latency[0].MedianMs, latency[0].P99Ms
+	r.CompilerShare = max(r.CompilerShare, latency[0].CompilerShare)
 	r.RoundTripMs, r.DownloadMBPerSecond = ms(roundTrip), rate
 	return results, t.cluster.deleteTopic(ctx)
 }

@@ -36,7 +36,7 @@ func everydayRows() (rows []row) {
 			measure: measureCompaction, figures: []figure{throughput, cpuPerGB}},
 		row{Name: "produce latency during old reads", Kind: pacedKind, Size: 16 * kib, Rate: 20,
 			Fill: 1024 * mib, For: 5 * time.Second, prepare: fillOld, measure: measureBesideOldReads,
-			figures: []figure{median, p99, oldReads}})
+			figures: []figure{median, p99, oldReads}, goals: []goal{keepsUp(oldReads)}})
 	for i := range rows {
 		r := &rows[i]
 		r.section, r.peers, r.warmed, r.Acks = &everydaySection, kafkaOnly, true, all

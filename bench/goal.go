@@ -19,6 +19,9 @@ func atMostOfKafka(f figure, times float64) goal {
 	return goal{figure: f, peer: kafka, bound: times}
 }
 
+// keepsUp is the goal of a rate that is no lower than Apache Kafka's.
+func keepsUp(rate figure) goal { return atLeastOf(kafka, rate, 1) }
+
 func below(f figure, bound float64) goal   { return goal{figure: f, bound: bound} }
 func atLeast(f figure, bound float64) goal { return goal{figure: f, bound: bound, atLeast: true} }
 

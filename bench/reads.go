@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"hash/crc32"
-	"io"
 	"os"
 	"runtime"
 	"time"
@@ -22,21 +21,20 @@ var (
 // readRows are consumers of one node. The fetch rows of oneNodeRows read fresh records.
 func readRows() []row {
 	old := []figure{throughput, cpuPerGB, crcPass, cpuBeyondCRC, compilers}
-	checkedCheaply := []goal{atMostOfKafka(cpuBeyondCRC, 1)}
+	checkedCheaply := []goal{atMostOfKafka(cpuBeyondCRC, 1), keepsUp(throughput)}
 	rows := []row{
 		{Name: "fetch old records", Kind: fetchKind, Window: 4,
 			Fill: 256 * mib, Bytes: 1536 * mib, For: shortBurst,
 			prepare: fillOld, measure: measureOldReads, figures: old, goals: checkedCheaply},
 		{Name: "fetch old records from the disk", Kind: fetchKind, Window: 1, fromDisk: true,
-			Fill: 768 * mib, Bytes: 768 * mib, For: 2 * time.Second,
+			Fill: 768 * mib, Bytes: 768 * mib, For: 10 * time.Second, rounds: 4,
 			prepare: fillOld, measure: measureOldReads, figures: old, goals: checkedCheaply},
 		{Name: "100 consumers at the tail", Kind: tailKind, Connections: 100, Rate: 100,
 			For: 3 * time.Second, measure: measureWrites,
 			figures: []figure{median, p99, cpuPerGB, compilers},
 			goals:   []goal{atMostOfKafka(cpuPerGB, 1), atMostOfKafka(median, 1)}},
 		{Name: "catch-up on 1,000 partitions", Kind: backlogKind, Partitions: 1000, Fill: 1024 * mib,
-			prepare: fillOld, measure: measureOldReads, figures: old,
-			goals: append(checkedCheaply, atLeastOf(kafka, throughput, 1))},
+			prepare: fillOld, measure: measureOldReads, figures: old, goals: checkedCheaply},
 	}
 	for i := range rows {
 		r := &rows[i]
@@ -63,11 +61,12 @@ func fillOld(ctx context.Context, t *trial) error {
 	return err
 }
 
-// measureOldReads first puts the records into the page cache, or evicts them. The kernel may have
-// reclaimed some of them during another server's turn.
+// measureOldReads first reads the records, and evicts them if the row reads the disk. The kernel,
+// and the host of a virtual disk, may have dropped some of them during another server's turn.
 func measureOldReads(ctx context.Context, t *trial) ([]result, error) {
+	buffer := make([]byte, mib)
 	for _, name := range t.cluster.files(topic + "-*/*.log") {
-		if err := setCached(name, !t.row.fromDisk); err != nil {
+		if err := readThrough(name, buffer, t.row.fromDisk); err != nil {
 			return nil, err
 		}
 	}
@@ -78,22 +77,19 @@ func measureOldReads(ctx context.Context, t *trial) ([]result, error) {
 	return results, err
 }
 
-func setCached(name string, isCached bool) error {
+// readThrough fsyncs a file first, so that its write-back falls into no round.
+func readThrough(name string, buffer []byte, isEvicted bool) error {
 	file, err := os.Open(name)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if isCached {
-		_, err := io.Copy(io.Discard, file)
+	if err := file.Sync(); err != nil {
 		return err
 	}
-	info, err := file.Stat()
-	if err == nil {
-		err = file.Sync() // the kernel keeps dirty pages
-	}
-	if err == nil {
-		directio.Evict(file, 0, info.Size())
+	size, err := discard(file, buffer)
+	if isEvicted {
+		directio.Evict(file, 0, size)
 	}
 	return err
 }

@@ -67,8 +67,10 @@ func allRows() []row {
 	light.figures = []figure{median, p99, coresUsed, compilers, capacity}
 	light.goals = []goal{atMostOfKafka(p99, 0.2)}
 	mixed.limitByBare(cpuPerGB)
-	one := sustainedRow(sustainedOne, 1, 3072*mib, nearLimit(throughput), nearLimit(cpuPerGB))
-	three := sustainedRow(sustainedThree, 3, 1024*mib, nearLimit(throughput), nearLimit(cpuPerGB))
+	one := sustainedRow(sustainedOne, 1, 3072*mib,
+		keepsUp(throughput), nearLimit(throughput), atMostOfKafka(cpuPerGB, 0.4))
+	three := sustainedRow(sustainedThree, 3, 1024*mib,
+		keepsUp(throughput), nearLimit(throughput), nearLimit(cpuPerGB))
 	simulator := row{
 		Name: "simulator", section: &simulatorSection, measure: measureSimulator,
 		seeds: 200, rounds: 1, figures: []figure{seedRate, simulatedSpeed},
@@ -85,6 +87,7 @@ func allRows() []row {
 func oneNodeRows() []row {
 	nearCeiling := atLeastOf(ceilingProgram, throughput, 0.7)
 	idleLoop := below(loopBusy, 10)
+	freshReads := []goal{nearCeiling, keepsUp(throughput), atMostOfKafka(cpuPerGB, 1)}
 	rows := []row{
 		// This row is the first, because many requests warm a JVM up fastest.
 		{Name: "produce 1 KiB, 64 connections", Kind: rawKind, Acks: 1, Size: kib, Window: 1,
@@ -104,9 +107,9 @@ func oneNodeRows() []row {
 		{Name: "produce 64 KiB batches", Kind: rawKind, Acks: 1, Size: 64 * kib, Window: 16,
 			Bytes: 1000 * mib, goals: []goal{nearCeiling, idleLoop}},
 		{Name: "fetch 16 KiB batches", Kind: fetchKind, Size: 16 * kib, Window: 4,
-			Fill: 256 * mib, Bytes: 1536 * mib, goals: []goal{nearCeiling}},
+			Fill: 256 * mib, Bytes: 1536 * mib, goals: freshReads},
 		{Name: "fetch 64 KiB batches", Kind: fetchKind, Size: 64 * kib, Window: 4,
-			Fill: 256 * mib, Bytes: 1536 * mib, goals: []goal{nearCeiling, idleLoop}},
+			Fill: 256 * mib, Bytes: 1536 * mib, goals: append(freshReads, idleLoop)},
 		{Name: "share group 1 KiB", Kind: shareKind, Size: kib, Fill: 256 * mib, Bytes: 256 * mib,
 			peers: kafkaOnly},
 	}
@@ -140,7 +143,8 @@ func threeNodeRows() []row {
 			figures: []figure{throughput, cpuPerGB}},
 		{Name: "franz-go acks=all 1 KiB, 3 nodes, flush.messages=1", Kind: franzKind,
 			Bytes: 192 * mib, Topic: flushEach,
-			figures: []figure{throughput, cpuPerGB}, goals: []goal{nearLimit(throughput)}},
+			figures: []figure{throughput, cpuPerGB},
+			goals:   []goal{keepsUp(throughput), nearLimit(throughput)}},
 		{Name: "produce 1 KiB, 64 connections, 3 nodes, flush.messages=1", Kind: rawKind,
 			Connections: 64, Window: 1, Bytes: 32 * mib, Topic: flushEach,
 			figures: []figure{requestRate}, goals: []goal{atLeastOf(kafka, requestRate, 3)}},

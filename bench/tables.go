@@ -54,7 +54,7 @@ func (r *report) cell(row, server string, f figure) string {
 		return "failed"
 	case len(s) == 0 || s[len(s)-1] == 0 && f.name == loopTime.name: // only lockstepd has a loop
 		return ""
-	case f.isLimit() && server != lockstepd: // only its rounds measure limits
+	case (f.isLimit() || f.name == crcPass.name) && server != lockstepd: // its rounds measure those
 		return ""
 	case f.name == compilers.name && server != kafka:
 		return ""

@@ -11,23 +11,23 @@ import (
 
 const bareBuffer = 32 * kib
 
-// bareLink is a connection of a bare broker. One goroutine reads it, and any may write.
-type bareLink struct {
+// bareConn is a connection of a bare broker. One goroutine reads it, and any may write.
+type bareConn struct {
 	conn net.Conn
 	in   *bufio.Reader
 	mu   sync.Mutex
 	out  *bufio.Writer
 }
 
-func newBareLink(conn net.Conn) *bareLink {
-	return &bareLink{
+func newBareConn(conn net.Conn) *bareConn {
+	return &bareConn{
 		conn: conn, in: bufio.NewReaderSize(conn, bareBuffer), out: bufio.NewWriterSize(conn, bareBuffer),
 	}
 }
 
 // read calls handle for each frame until the connection ends. A frame includes its size, and is
 // valid during the call.
-func (l *bareLink) read(handle func(from *bareLink, frame []byte, out *outbox)) {
+func (l *bareConn) read(handle func(from *bareConn, frame []byte, out *outbox)) {
 	defer l.conn.Close()
 	var frame []byte
 	var out outbox
@@ -49,10 +49,10 @@ func (l *bareLink) read(handle func(from *bareLink, frame []byte, out *outbox)) 
 
 // outbox is the links to which a goroutine has written. It flushes them before it waits, so the
 // frames that are ready together share a system call.
-type outbox []*bareLink
+type outbox []*bareConn
 
 // send ignores errors: the link's reader sees them too.
-func (o *outbox) send(l *bareLink, parts ...[]byte) {
+func (o *outbox) send(l *bareConn, parts ...[]byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, p := range parts {
