@@ -40,6 +40,10 @@ func (c *conn) closeSocket() {
 	if c.isSocketCounted() && !c.mayLinger() {
 		c.sock.SetLinger(0)
 	}
+	if c.writing {
+		go c.sock.Close() // it waits for a sendfile, which may be reading a disk that hangs
+		return
+	}
 	c.sock.Close()
 }
 

@@ -91,3 +91,39 @@ func TestOnlySmallPacketsAreCorkedAndOnlyDuringAResponse(t *testing.T) {
 		}
 	}
 }
+
+// hangingFile is on a disk that responds only after resume is closed.
+type hangingFile struct {
+	file
+	began, resume chan struct{}
+}
+
+func (f hangingFile) Borrow() (*os.File, error) {
+	close(f.began)
+	<-f.resume
+	return nil, io.EOF
+}
+
+func (f hangingFile) Return() {}
+
+func TestCloseDoesNotWaitForASendfileThatHangs(t *testing.T) {
+	const size = 1 << 20
+	f := hangingFile{openFile(t, size), make(chan struct{}), make(chan struct{})}
+	defer close(f.resume)
+	closed := make(chan struct{})
+	accept := func(c network.Conn) network.Handler {
+		c.Send([]network.Chunk{{Region: disk.Region{File: f, Len: size}}}, nil)
+		return newHandler(func(c network.Conn, frame *network.Frame) {
+			frame.Release()
+			c.Close()
+			close(closed)
+		})
+	}
+	_, _, addr := server(t, tcpnet.Options{}, network.Protocol{Decode: raw, MaxFrame: 100}, accept)
+	client := dial(t, addr)
+	<-f.began
+	if _, err := client.Write([]byte{0, 0, 0, 1, 'x'}); err != nil {
+		t.Fatal(err)
+	}
+	<-closed
+}
