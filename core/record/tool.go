@@ -158,7 +158,7 @@ func encoderOf(c Codec, level int) toolKind {
 		k.level = int(lz4.Level1) << (max(1, min(level, 9)) - 1)
 	case c == Zstd:
 		if k = zstdEncoder; level != DefaultLevel {
-			// The library's last level is up to 40 times slower than this one.
+			// The library's last level has no entry in cost's table, and is up to 40 times slower.
 			k.level = int(min(zstd.EncoderLevelFromZstd(level), zstd.SpeedBestCompression))
 		}
 		for k.level > int(zstd.SpeedDefault) && k.cost() > shared.currentLimits().encoder {

@@ -1,9 +1,12 @@
 package replica
 
 import (
+	"time"
+
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/yield"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/scheduler"
 )
 
 // creations are the logs of a large delta's new partitions. The broker hosts all those partitions
@@ -40,26 +43,43 @@ func (m *Manager) endCreations() {
 	}
 }
 
-// mostCreations bounds the postponed logs that the broker creates at a time. Each takes dozens of
-// disk operations, and a request waits for the completions that are ahead of it in the loop.
-const mostCreations = 128
+const (
+	// mostCreations bounds the postponed logs that the broker creates at a time. Each takes dozens of
+	// disk operations, and a request waits for the completions that are ahead of it in the loop.
+	mostCreations = 128
+	// creationPatience is how long creations keep their places if none of them ends. Their directory
+	// may hang or be full, and the waiting logs may go to another one.
+	creationPatience = 100 * time.Millisecond
+)
 
 // creationQueue is the postponed logs of all deltas, from their slices until they exist.
 type creationQueue struct {
 	waiting []event.Partition
 	running map[event.Partition]bool // Invariant: each is busy
+	stalled scheduler.Timer
 }
 
 func (m *Manager) admitCreations() {
 	q := &m.creationQueue
-	for len(q.waiting) > 0 && len(q.running) < mostCreations {
+	most := m.env.Buggify.Threshold("replica/creations", mostCreations)
+	for len(q.waiting) > 0 && len(q.running) < most {
 		id := q.waiting[0]
 		q.waiting = q.waiting[1:]
 		if m.settleDir(id); m.busy[id] {
-			if q.running == nil {
-				q.running = map[event.Partition]bool{}
-			}
-			q.running[id] = true
+			m.noteCreation(id)
 		}
 	}
+}
+
+func (m *Manager) noteCreation(id event.Partition) {
+	q := &m.creationQueue
+	if q.running == nil {
+		q.running = map[event.Partition]bool{}
+		q.stalled = m.loop.AfterFunc(creationPatience, func() {
+			clear(q.running)
+			m.admitCreations()
+		})
+	}
+	q.running[id] = true
+	q.stalled.Reset(creationPatience)
 }

@@ -62,3 +62,18 @@ func TestTopicThatIsDeletedWhileItsLogsWaitLeavesNothing(t *testing.T) {
 		}
 	}
 }
+
+// The broker's other directories would take the waiting logs.
+func TestCreationsThatHangDoNotKeepTheirPlaces(t *testing.T) {
+	c, _ := createMany(t)
+	n := c.nodes[1]
+	n.disk.Freeze()
+	c.run(creationPatience / 2)
+	if len(n.m.creationQueue.waiting) == 0 {
+		t.Fatal("no log waits")
+	}
+	c.run(time.Second)
+	if waiting := len(n.m.creationQueue.waiting); waiting > 0 {
+		t.Errorf("%d logs still wait", waiting)
+	}
+}

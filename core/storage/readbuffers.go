@@ -12,7 +12,7 @@ import (
 // the validation does.
 const (
 	// spareBytes and mostSpareBuffers hold a whole response: clients ask for 50 MiB, and a consumer
-	// that catches up gets a buffer for each partition.
+	// that catches up gets a buffer for each partition. A memory budget below 11 GiB keeps less.
 	spareBytes       = 64 << 20
 	mostSpareBuffers = 1024
 	// Buffers beyond idleSpareBytes are freed after spareTime.
