@@ -32,11 +32,14 @@ type fetchPipeline struct {
 	onDue       func() // advance, bound once
 }
 
+// mayHaveWindow is false before version 15, in which a consumer can have a ReplicaState too.
+func (f *fetchCall) mayHaveWindow() bool { return f.fetch.Version >= 15 && f.isFollower() }
+
 // acceptPipeline runs when a follower has begun a session.
 func (f *fetchCall) acceptPipeline() {
 	c, s := f.conn, f.server
 	_, isAble := fetchwindow.WindowOf(f.fetch)
-	if !isAble || f.fetch.ReplicaState.ID < 0 || !s.Config.FetchPipelining() || c.isSerial {
+	if !isAble || !f.mayHaveWindow() || !s.Config.FetchPipelining() || c.isSerial {
 		return
 	}
 	limits := fetchwindow.DefaultLimits(s.Env.Buggify)
@@ -80,7 +83,7 @@ func (p *fetchPipeline) onSingleFetch(f *fetchCall) {
 // joinPipeline takes a request with a window.
 func (f *fetchCall) joinPipeline(window int) {
 	p := f.conn.pipeline
-	if p == nil || p.session == nil || p.session.id != f.fetch.SessionID || f.fetch.ReplicaState.ID < 0 {
+	if p == nil || p.session == nil || p.session.id != f.fetch.SessionID || !f.mayHaveWindow() {
 		f.fail(kerr.FetchSessionIDNotFound)
 		return
 	}

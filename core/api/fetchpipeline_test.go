@@ -30,6 +30,19 @@ func TestSessionWithAWindowStaysOnItsConnection(t *testing.T) {
 	}
 }
 
+func TestConsumerWithAReplicaStateGetsNoWindow(t *testing.T) {
+	c := start(t, 1)
+	x := c.client()
+	id := x.topic("t", 1)
+	for version := int16(12); version < 15; version++ {
+		first := windowFetch(id, 0, 0, 0)
+		first.Version = version
+		second := windowFetch(id, ask[*kmsg.FetchResponse](x, first).SessionID, 1, 1)
+		second.Version = version
+		c.code("a window", ask[*kmsg.FetchResponse](x, second).ErrorCode, kerr.FetchSessionIDNotFound)
+	}
+}
+
 func TestEachRequestWithAnyWindowGetsOneResponse(t *testing.T) {
 	x, r := start(t, 1).client(), rand.New(rand.NewPCG(1, 1))
 	id, pipelined := x.topic("t", 1), 0
@@ -55,6 +68,8 @@ func TestEachRequestWithAnyWindowGetsOneResponse(t *testing.T) {
 			case 3:
 				req.ForgottenTopics = []kmsg.FetchRequestForgottenTopic{{TopicID: id, Partitions: []int32{0}}}
 			case 4:
+				req.Version, req.ReplicaID = 12+int16(r.IntN(7)), r.Int32N(3)-1
+			case 5:
 				requests = append(requests, kmsg.NewPtrApiVersionsRequest())
 			}
 			requests = append(requests, req)
