@@ -53,17 +53,20 @@ type Pacer struct {
 	periodShortest  time.Duration
 	periodEnds      scheduler.Instant
 	neededUntil     scheduler.Instant
+	isDraining      bool // the period is over, and the next response must be alone
 }
 
 type response struct {
 	at      scheduler.Instant
 	bytes   int
+	flight  int  // the bytes in flight, with its own
 	isAlone bool // no other response was in flight, so its cycle has no queue of ours
 }
 
 // OnResponse takes a response with so many bytes of records.
 func (p *Pacer) OnResponse(now scheduler.Instant, bytes int) {
-	p.last = response{now, bytes, len(p.unacknowledged) == 0}
+	p.last = response{now, bytes, p.bytes + bytes, len(p.unacknowledged) == 0}
+	p.isDraining = p.isDraining && !p.last.isAlone
 	p.unacknowledged = append(p.unacknowledged, p.last)
 	p.bytes += bytes
 	if p.depth() > 1 {
@@ -80,23 +83,27 @@ func (p *Pacer) OnAcknowledged(now scheduler.Instant, maxBytes int) {
 	p.unacknowledged = p.unacknowledged[:copy(p.unacknowledged, p.unacknowledged[1:])]
 	p.bytes -= r.bytes
 	p.measure(now, r)
-	if p.cycle > 2*p.shortest {
-		p.allowance -= r.bytes / 2
-	} else {
-		p.allowance += r.bytes
+	// The link has carried r.flight in a cycle, and so carries this much in two without a queue.
+	carried := int(int64(r.flight) * 2 * int64(min(p.shortest, time.Second)) / int64(p.cycle))
+	if carried > p.allowance || p.cycle > 2*p.shortest {
+		p.allowance = carried
 	}
 	p.allowance = max(min(p.allowance, maxBytes), p.Bulk)
 }
 
 // measure ends a period only at a lone response. Otherwise a queue of our own would pass for a
-// longer distance, and allow a longer queue.
+// longer distance, and allow a longer queue. So a busy link pauses for one cycle in each period.
 func (p *Pacer) measure(now scheduler.Instant, r response) {
 	p.cycle = max(now.Sub(r.at), 1)
 	if p.cycles++; p.cycles == 1 {
 		p.shortest, p.periodShortest = p.cycle, p.cycle
 	}
 	p.shortest, p.periodShortest = min(p.shortest, p.cycle), min(p.periodShortest, p.cycle)
-	if r.isAlone && now >= p.periodEnds {
+	if now < p.periodEnds {
+		return
+	}
+	p.isDraining = !r.isAlone
+	if r.isAlone {
 		p.shortest, p.periodShortest = p.periodShortest, p.cycle
 		p.periodEnds = now.Add(p.Period)
 	}
@@ -135,7 +142,7 @@ func (p *Pacer) NextAt() scheduler.Instant {
 // IsFull reports whether the next response should wait for an acknowledgement.
 func (p *Pacer) IsFull() bool {
 	n := len(p.unacknowledged)
-	return n >= p.depth() || n > 1 && p.bytes >= p.allowance
+	return n >= p.depth() || n > 1 && p.bytes >= p.allowance || n > 0 && p.isDraining
 }
 
 // Room returns the most bytes of the next response. All responses in flight together stay within

@@ -95,11 +95,14 @@ func TestBacklogBuildsNoLongQueueOnASlowLink(t *testing.T) {
 }
 
 func TestLongerDistanceIsNoticedWithinTwoPeriods(t *testing.T) {
-	l := newLink(ms, 1e9)
-	l.roundTrip = 60 * ms
-	l.run(2*l.Period+time.Second, 100)
-	if l.run(time.Second, 100); l.mostInFlight != l.Window {
-		t.Errorf("%d responses are in flight", l.mostInFlight)
+	for _, before := range []time.Duration{ms, 2 * ms, 10 * ms} {
+		l := newLink(before, 1e9)
+		l.roundTrip = 60 * ms
+		l.run(2*l.Period+time.Second, 100)
+		if l.run(time.Second, 100); l.mostInFlight != l.Window || l.longestGap > 5*ms {
+			t.Errorf("after %s: %d responses are in flight, up to %s apart",
+				before, l.mostInFlight, l.longestGap)
+		}
 	}
 }
 
