@@ -27,7 +27,7 @@ func decodeFetched(b []byte, head Response) *Response {
 		f.partitions = r.fetchedTopic(&f.topics[len(f.topics)-1], f.partitions)
 	}
 	v.Topics = f.topics
-	r.noTags()
+	r.windowTag(r.uvarint(), &v.UnknownTags)
 	if r.bad {
 		return nil
 	}

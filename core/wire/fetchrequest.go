@@ -4,6 +4,8 @@ import (
 	"math"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/lockstep/lockstep/core/internal/fetchwindow"
 )
 
 // The tagged field of a Fetch that every follower sends: number, size.
@@ -63,16 +65,17 @@ func decodeFetch(b []byte, head Request) *Request {
 		t.addArray(len(v.ForgottenTopics[len(v.ForgottenTopics)-1].Partitions), 4, 0)
 	}
 	t.addArray(len(v.Topics)+len(v.ForgottenTopics), decodedFetchTopic, 0)
-	f.Cost = t.cost()
 	if rack := r.stringBytes(true); len(rack) > 0 {
 		v.Rack = string(rack)
 	} else if rack == nil {
 		return nil // not nullable
 	}
-	r.replicaState(v)
+	r.fetchTags(v)
 	if r.bad {
 		return nil
 	}
+	t.expanded += int64(v.UnknownTags.Len()) * tagCost
+	f.Cost = t.cost()
 	return &f.Request
 }
 
@@ -136,19 +139,30 @@ func (r *reader) noTags() {
 	r.fail()
 }
 
-// replicaState reads the request's tagged fields: none or the state of a replica.
-func (r *reader) replicaState(v *kmsg.FetchRequest) {
-	switch r.uvarint() {
-	case 0:
-	case 1:
-		if r.uvarint() != replicaStateTag || r.uvarint() != replicaStateSize {
-			r.fail()
-		}
-		v.ReplicaState.ID, v.ReplicaState.Epoch = r.int32(), r.int64()
-		r.noTags()
-	default:
+// fetchTags reads the request's tagged fields: the state of a replica, and then its window.
+func (r *reader) fetchTags(v *kmsg.FetchRequest) {
+	n := r.uvarint()
+	if n == 0 {
+		return
+	}
+	if r.uvarint() != replicaStateTag || r.uvarint() != replicaStateSize {
 		r.fail()
 	}
+	v.ReplicaState.ID, v.ReplicaState.Epoch = r.int32(), r.int64()
+	r.noTags()
+	r.windowTag(n-1, &v.UnknownTags)
+}
+
+// windowTag reads the last n tagged fields, and fails at any but that of package fetchwindow.
+func (r *reader) windowTag(n uint32, tags *kmsg.Tags) {
+	if n == 0 {
+		return
+	}
+	if n > 1 || r.uvarint() != fetchwindow.Tag {
+		r.fail()
+		return
+	}
+	tags.Set(fetchwindow.Tag, r.span(int(r.uvarint())))
 }
 
 // appendFetch appends the body of a Fetch as kmsg does, without its reflection. ok is false, and dst as it was, if the
@@ -176,7 +190,7 @@ func appendFetch(dst []byte, v *kmsg.FetchRequest) (_ []byte, ok bool) {
 		e.forgottenTopic(&v.ForgottenTopics[i])
 	}
 	e.string(v.Rack)
-	e.replicaState(v)
+	e.fetchTags(v)
 	return e.buf, true
 }
 
@@ -205,20 +219,26 @@ func (e *encoder) forgottenTopic(t *kmsg.FetchRequestForgottenTopic) {
 	e.noTags()
 }
 
-func (e *encoder) replicaState(v *kmsg.FetchRequest) {
-	if v.ReplicaState.ID == -1 && v.ReplicaState.Epoch == -1 {
-		e.noTags()
-		return
-	}
-	e.buf = append(e.buf, 1, replicaStateTag, replicaStateSize)
-	e.int32(v.ReplicaState.ID)
-	e.int64(v.ReplicaState.Epoch)
+func (e *encoder) fetchTags(v *kmsg.FetchRequest) {
+	countAt := len(e.buf)
 	e.noTags()
+	if v.ReplicaState.ID != -1 || v.ReplicaState.Epoch != -1 {
+		e.buf = append(e.buf, replicaStateTag, replicaStateSize)
+		e.int32(v.ReplicaState.ID)
+		e.int64(v.ReplicaState.Epoch)
+		e.noTags()
+		e.buf[countAt]++
+	}
+	v.UnknownTags.Each(func(tag uint32, value []byte) { e.ownTag(countAt, tag, value) })
 }
 
-// plainFetch says that the request has no tags but the replica's state.
+// plainFetch reports whether the request has no tags but the replica's state and window.
 func plainFetch(v *kmsg.FetchRequest) bool {
-	if v.Version < fetchTopicID || v.ClusterID != nil || v.UnknownTags.Len() > 0 || v.ReplicaState.UnknownTags.Len() > 0 {
+	if v.Version < fetchTopicID || v.ClusterID != nil || v.ReplicaState.UnknownTags.Len() > 0 {
+		return false
+	}
+	_, hasWindow := fetchwindow.WindowOf(v)
+	if n := v.UnknownTags.Len(); n > 1 || n == 1 && !hasWindow {
 		return false
 	}
 	for i := range v.Topics {

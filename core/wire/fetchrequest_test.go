@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/lockstep/lockstep/core/internal/fetchwindow"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/network"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -43,6 +44,9 @@ func randomFetch(r *rand.Rand, version int16) *kmsg.FetchRequest {
 		v.ClusterID = kmsg.StringPtr("cluster")
 	case 2, 3:
 		v.ReplicaState.ID, v.ReplicaState.Epoch = r.Int32(), r.Int64()
+		if r.IntN(2) == 0 {
+			fetchwindow.MarkRequest(v, r.IntN(17))
+		}
 	}
 	return v
 }
@@ -136,6 +140,8 @@ func addFetchedSeeds(add func(version int16, body []byte)) {
 				v.Topics = append(v.Topics, topic)
 			}
 			add(17, flatten(EncodeFetch(v, 17, 0))[5:])
+			v.Window = fetchwindow.NewResponse(nil, 16, 1).With(fetchwindow.Span{From: 5, To: 9})
+			add(17, flatten(EncodeFetch(v, 17, 0))[5:])
 			if topics*partitions > 0 {
 				v.Topics[0].Partitions[0].CurrentLeader = Leader{1, 2}
 				v.Topics[0].Partitions[0].AbortedTransactions = []AbortedTransaction{{1, 2}}
@@ -185,7 +191,7 @@ func TestFetchResponseIsReadAsKmsgReadsIt(t *testing.T) {
 			checkFetchResponse(t, version, body[:i])
 		}
 	})
-	if fast < 9 || fast == all {
+	if fast < 18 || fast == all {
 		t.Errorf("%d of %d were read by hand", fast, all)
 	}
 }
