@@ -18,6 +18,7 @@ func TestModelGivesTheKeysThatARunLacks(t *testing.T) {
 		"--model lockstepd": {
 			given, Key + "=most-complete", "replica.coordination.enable=true",
 			"log.journal.max.bytes=67108864", "socket.request.pipelining.enable=true",
+			"replica.fetch.pipelining.enable=true",
 		},
 
 		"--model redpanda":                        nil,
