@@ -49,6 +49,24 @@ func (p *port) bind(number int) error {
 	return nil
 }
 
-func (p *port) Addr() string                { return p.addr }
-func (p *port) Open() (net.Listener, error) { return net.Listen("tcp4", p.addr) }
-func (p *port) Close()                      { _ = syscall.Close(p.hold) }
+func (p *port) Addr() string { return p.addr }
+func (p *port) Close()       { _ = syscall.Close(p.hold) }
+
+func (p *port) Open() (net.Listener, error) {
+	l, err := net.Listen("tcp4", p.addr)
+	if err != nil {
+		return nil, err
+	}
+	return portListener{l.(*net.TCPListener)}, nil
+}
+
+// portListener shuts its socket down before it closes it. A process that is being started has a
+// copy of each descriptor, which would keep the socket listening and fail the next Open.
+type portListener struct{ *net.TCPListener }
+
+func (l portListener) Close() error {
+	if raw, err := l.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { _ = syscall.Shutdown(int(fd), syscall.SHUT_RDWR) })
+	}
+	return l.TCPListener.Close()
+}
