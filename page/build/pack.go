@@ -14,7 +14,8 @@ const quickLevel, bestLevel = "3", "20"
 // itself. Well takes half a minute, and is done once for each program.
 func pack(wasm string, well bool) ([]byte, error) {
 	sum := sha256.New()
-	for _, name := range []string{wasm, "build/pack.js", "src/delta.js"} {
+	sources := []string{wasm, "build/pack.js", "build/flatten.js", "src/delta.js", "src/functable.js"}
+	for _, name := range sources {
 		b, err := os.ReadFile(name)
 		if err != nil {
 			return nil, err

@@ -7,6 +7,8 @@
 // A number keeps its length, and no number that steers the walk is replaced. So both directions take
 // the same path through any module, and a wrong prediction costs only size.
 
+import { codeFunctions } from "./functable.js";
+
 /** Prepares a module for compression. The result is not valid WebAssembly. */
 export function encode(module) {
   walk(new Cursor(module, false));
@@ -20,7 +22,8 @@ export function decode(module) {
 }
 
 // Section IDs and opcodes, from https://webassembly.github.io/spec/core/binary/.
-const ELEMENTS = 9, CODE = 10, DATA = 11;
+const ELEMENTS = 9, CODE = 10;
+export const DATA = 11;
 const BLOCK = 0x02, LOOP = 0x03, IF = 0x04, END = 0x0b, BR = 0x0c, BR_IF = 0x0d, BR_TABLE = 0x0e;
 const CALL = 0x10, CALL_INDIRECT = 0x11, LOCAL_GET = 0x20, LOCAL_SET = 0x21, GLOBAL_SET = 0x24;
 const FIRST_LOAD = 0x28, LAST_STORE = 0x3e, MEMORY_SIZE = 0x3f, MEMORY_GROW = 0x40;
@@ -37,7 +40,7 @@ function walk(c) {
     const end = c.end();
     if (id === ELEMENTS) elements(c);
     if (id === CODE) for (let i = 0, n = c.number(); i < n; i++) body(c, i);
-    if (id === DATA) segments(c);
+    if (id === DATA) data(c);
     c.at = end;
   }
 }
@@ -50,16 +53,11 @@ function elements(c) {
   for (let n = c.number(), last = 0; n > 0; n--) last = c.above(last);
 }
 
-/** A data segment starts a little after the end of the one before it. */
-function segments(c) {
-  for (let n = c.number(), end = 0; n > 0; n--) {
-    c.at += 2; // memory 0, i32.const
-    const address = c.above(end);
-    c.at++; // end
-    const size = c.number();
-    c.at += size;
-    end = address + size;
-  }
+/** The build has made one segment of the data. */
+function data(c) {
+  c.at += 5; // one segment, memory 0, i32.const 0, end
+  const end = c.end();
+  codeFunctions(c.bytes.subarray(c.at, end), c.decoding);
 }
 
 function body(c, index) {
@@ -123,7 +121,7 @@ function skipOperands(c, op) {
 }
 
 /** A position in a module. Its numbers are LEB128: seven bits a byte, the eighth says "more". */
-class Cursor {
+export class Cursor {
   constructor(bytes, decoding) {
     this.bytes = bytes;
     this.decoding = decoding;
