@@ -47,6 +47,7 @@ func FuzzBlocks(f *testing.F) {
 		n, _ := lz4.CompressBlock(src, block, nil)
 		f.Add(true, block[:n])
 		f.Add(false, s2.EncodeSnappy(nil, src))
+		//lint:ignore SA1019 a client can send such a block
 		f.Add(false, s2.Encode(nil, src))
 	}
 	f.Fuzz(func(t *testing.T, isLz4 bool, block []byte) {

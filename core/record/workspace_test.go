@@ -137,6 +137,7 @@ func TestLargeBlocksDecompressAsInTheLibraries(t *testing.T) {
 		case 0:
 			packed = s2.EncodeSnappy(nil, src)
 		case 1:
+			//lint:ignore SA1019 a client can send such a block
 			packed = s2.Encode(nil, src)
 		default:
 			var buf bytes.Buffer
