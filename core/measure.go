@@ -49,6 +49,7 @@ type Measure struct {
 	EarlyFences      controller.EarlyFences
 	// StalledFetches are the fetches of this broker's followers that timed out.
 	StalledFetches int64
+	FetchWindows   map[int32]int    // the most fetches in flight, by leader
 	HandOvers      map[string]int64 // that this controller accepted, by reason
 	Demotions      int64            // of brokers whose disk hung, by this controller
 	Disks          []DiskMeasure
@@ -169,6 +170,7 @@ func (b *Broker) measureNode() *Measure {
 	if b.replicas != nil {
 		m.Traffic, m.ISRChanges = b.replicas.Traffic(), b.replicas.ISRChanges()
 		m.StalledFetches = b.replicas.StalledFetches()
+		m.FetchWindows = b.replicas.FetchWindows()
 		if r := b.Image().Broker(m.Node); b.ready && r != nil && !r.Fenced && len(r.Endpoints) > 0 {
 			m.Endpoint = r.Endpoints[0]
 		}

@@ -79,7 +79,7 @@ func sites() *Experiment {
 			{aFails, "1. Site A loses power"},
 			{bFails, "2. Site B loses power"},
 			{aCutOff, "3. Site A is cut off"},
-			{isBusy, "4. The producer with acks=1 writes every 5 ms until site B loses power"},
+			{isBusy, "4. The partition is busy, with a write every 5 ms, until site B loses power"},
 		},
 	}
 	for _, l := range siteLayouts {

@@ -58,6 +58,9 @@ var (
 		"Replicas added to the ISR of partitions that this broker leads.")
 	stalledFetches = counter("lockstep_replica_stalled_fetches_total",
 		"Fetches of this broker's followers that timed out. The follower then connects again.")
+	fetchWindow = gauge("lockstep_replica_fetch_window",
+		"Most fetches that this broker keeps in flight to a leader. It is 1 unless both brokers "+
+			"pipeline fetches and the leader has found that of use.")
 	followerLag = gauge("kafka_server_fetcherlagmetrics_consumerlag",
 		"Offsets by which this follower is behind the high watermark in the leader's last "+
 			"response. It does not grow while the follower cannot reach the leader.")

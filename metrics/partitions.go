@@ -1,6 +1,10 @@
 package metrics
 
 import (
+	"maps"
+	"slices"
+	"strconv"
+
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/replica"
@@ -55,6 +59,9 @@ func (w *writer) replicaTotals() {
 	w.count(isrShrinks, w.ISRChanges.Shrinks, nil)
 	w.count(isrExpands, w.ISRChanges.Expands, nil)
 	w.count(stalledFetches, w.StalledFetches, nil)
+	for _, leader := range slices.Sorted(maps.Keys(w.FetchWindows)) {
+		w.count(fetchWindow, int64(w.FetchWindows[leader]), w.label("leader", strconv.Itoa(int(leader))))
+	}
 	w.count(maxFollowerLag, lag, w.label("clientId", "Replica"))
 	w.count(leaderRate, w.Throttled.Leader, nil)
 	w.count(followerRate, w.Throttled.Follower, nil)

@@ -39,6 +39,7 @@ func fullSample() *Sample {
 		FailedAuthentications: map[string]int64{"SSL": 3},
 		CertificateExpiry:     map[string]int64{"SSL": 86_400_999},
 		HandOvers:             map[string]int64{"cut-off": 1},
+		FetchWindows:          map[int32]int{2: 16},
 		Disks:                 []core.DiskMeasure{{Path: "/a", IsHanging: true}},
 		ClientState: core.StateUsage{
 			Limit: 9, Kinds: []core.StateKindUsage{{Name: "groups"}},

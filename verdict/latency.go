@@ -33,7 +33,7 @@ func (p *Plan) healthyLatency() *Latency {
 	}
 	slices.Sort(all)
 	median, least, most := measure.Quantile(all, 0.5), all[0], all[len(all)-1]
-	text := fmt.Sprintf("Before the failure a write takes %s (%s to %s, depending on where the "+
-		"replicas are).", moment(median), moment(least), moment(most))
+	text := fmt.Sprintf("Before the failure a write takes %s (%s to %s, depending on the racks "+
+		"of the leader and the followers).", moment(median), moment(least), moment(most))
 	return &Latency{text, median.Seconds(), least.Seconds(), most.Seconds()}
 }

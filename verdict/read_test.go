@@ -128,8 +128,10 @@ func TestMistakesAreNamed(t *testing.T) {
 func TestNotesSayWhatWasTakenInAnotherWay(t *testing.T) {
 	r := read(t, Question{Files: files("node.id=${ID}\nmin.insync.replicas={{ isr }}\ndefault.replication.factor=${RF:-2}\n" +
 		"min.insync.replica=2\nretention.ms=5\nvendor.key=1\nbroker.session.timeout.ms=86400000\nlog.dirs=/a,/b\n" +
-		"remote.log.storage.system.enable=true\n" + remoteMetadataReplicas + "=1")})
+		"remote.log.storage.system.enable=true\n" + remoteMetadataReplicas + "=1\n" +
+		"replica.fetch.pipelining.enable=true")})
 	for _, want := range []string{
+		"replica.fetch.pipelining.enable has no effect without",
 		"a.properties:1: node.id is a placeholder", "a.properties:2: min.insync.replicas is a placeholder, and does not count", "counts as its default 2",
 		"a.properties:4: Kafka ignores this key; min.insync.replicas was meant", "retention.ms is a topic's key", "1 line of the files",
 		"broker.session.timeout.ms is longer than a run waits", "each broker has one disk",

@@ -16,6 +16,10 @@ func (a *answer) readRule() error {
 	a.out.Setup.Pipelining = a.readSwitch(config.KeyPipelining, (*config.Config).Pipelining)
 	a.out.Setup.FetchPipelining = a.readSwitch(
 		config.KeyFetchPipelining, (*config.Config).FetchPipelining)
+	if s := &a.out.Setup; s.FetchPipelining && !s.Pipelining {
+		a.note("%s has no effect without %s=true, which --model lockstepd sets",
+			config.KeyFetchPipelining, config.KeyPipelining)
+	}
 	if nodes := a.of(controllers); len(nodes) > 0 && nodes[0].given[electionrule.Key] != "" {
 		rule, from = nodes[0].value(electionrule.Key), nodes[0].given[electionrule.Key]
 	}

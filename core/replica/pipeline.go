@@ -28,6 +28,20 @@ func (f *fetcher) takeOffer() {
 	f.pipeline.onDone = f.pipeline.onResponse
 }
 
+// FetchWindows returns the most fetches in flight to each leader that this broker follows.
+func (m *Manager) FetchWindows() map[int32]int {
+	windows := map[int32]int{}
+	for _, f := range m.fetchers {
+		switch {
+		case f.pipeline != nil:
+			windows[f.leader] = f.pipeline.window
+		case len(f.byTopicID) > 0:
+			windows[f.leader] = 1
+		}
+	}
+	return windows
+}
+
 // hasRoom reports whether another request may leave. A response keeps its place in the window until
 // it is written, so that the next request acknowledges it.
 func (p *pipeline) hasRoom() bool {

@@ -45,3 +45,15 @@ func TestFollowerIgnoresAPartFromBeforeItsRewind(t *testing.T) {
 		}
 	}
 }
+
+func TestFollowerReportsItsWindowForEachLeader(t *testing.T) {
+	c := newCluster(t, 2, nil)
+	m := c.nodes[2].m
+	if got := m.FetchWindows(); len(got) != 1 || got[1] != 1 {
+		t.Errorf("without a window: %v", got)
+	}
+	m.fetchers[0].pipeline = &pipeline{window: 16}
+	if got := m.FetchWindows(); got[1] != 16 {
+		t.Errorf("with a window: %v", got)
+	}
+}
