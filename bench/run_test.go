@@ -122,10 +122,10 @@ func checkRowsRun(t *testing.T, rows []row) {
 		for _, f := range row.figures {
 			canBeZero := []string{
 				cpuPerGB.name, consumerCPU.name, storeCPU.name, fsyncs.name, uploaded.name,
-				coresUsed.name, compilers.name, capacity.name,
+				coresUsed.name, compilers.name, capacity.name, cpuBeyondCRC.name,
 			}
-			if f.of(&m) <= 0 && f.unit != ofCore && !slices.Contains(canBeZero, f.name) &&
-				f.name != fsyncs.limit().name {
+			name := strings.TrimPrefix(f.name, limitPrefix)
+			if f.of(&m) <= 0 && f.unit != ofCore && !slices.Contains(canBeZero, name) {
 				t.Errorf("%s: %s is %g", row.Name, f.name, f.of(&m))
 			}
 		}
