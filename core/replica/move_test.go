@@ -81,3 +81,31 @@ func TestAMovedLogHasNoRecordThatTheReplicaTruncatedDuringTheMove(t *testing.T) 
 		}
 	}
 }
+
+func TestLookupByTimestampContinuesInTheMovedLog(t *testing.T) {
+	for _, timestamp := range []int64{0, maxTimestamp} {
+		c := newCluster(t, 1, nil)
+		n := c.nodes[1]
+		c.restartWithSecondDir(n)
+		p, to := n.partition(), n.logs.Dirs()[1]
+		c.mustProduce(n, 1, "a")
+		if err := n.m.AlterReplicaLogDir(tp, to.Path); err != nil {
+			t.Fatal(err)
+		}
+		c.until("the copy is complete", func() bool { return p.move.near })
+		n.disk.Freeze()
+		var got *ListOffsetResult
+		query := ListOffsetQuery{Timestamp: timestamp, CurrentLeaderEpoch: noEpoch, ReplicaID: consumerID}
+		n.m.ListOffset(tp, query, func(r ListOffsetResult) { got = &r })
+		assigned := metadata.NewPartitionChange(topicID, 0)
+		assigned.Directories = [][16]byte{to.ID}
+		c.apply(assigned)
+		c.publish(1)
+		c.until("the logs are swapped", func() bool { return p.Log().LogDir() == to })
+		n.disk.Thaw()
+		c.until("the lookup ends", func() bool { return got != nil })
+		if got.Err != nil || got.Offset != 0 {
+			t.Errorf("timestamp %d: %+v", timestamp, got)
+		}
+	}
+}

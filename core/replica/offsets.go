@@ -52,7 +52,8 @@ func (m *Manager) ListOffset(id event.Partition, q ListOffsetQuery, done func(Li
 		}
 		done(ListOffsetResult{Timestamp: -1, Offset: start, LeaderEpoch: p.log.EpochAt(start)})
 	case maxTimestamp:
-		p.maxTimestampOffset(p.readableEnd(&q), q.Timeout, p.onLookup(q, done))
+		lookUp := func(done onFound) { p.maxTimestampOffset(p.readableEnd(&q), q.Timeout, done) }
+		p.acrossMoves(lookUp, p.onLookup(q, done))
 	case latestTieredTimestamp, earliestPendingUploadTS:
 		p.tieredOffset(&q, done)
 	default:

@@ -12,6 +12,22 @@ func (p *Partition) OffsetForTimestamp(
 	timestamp, upTo int64, timeout time.Duration,
 	done func(offset, timestamp int64, epoch int32, err error),
 ) {
+	p.acrossMoves(func(done onFound) { p.findTimestamp(timestamp, upTo, timeout, done) }, done)
+}
+
+// acrossMoves repeats a lookup that has failed because its log has moved to another directory.
+func (p *Partition) acrossMoves(lookUp func(onFound), done onFound) {
+	log := p.log
+	lookUp(func(offset, timestamp int64, epoch int32, err error) {
+		if err != nil && p.isOnline() && p.log != log {
+			p.acrossMoves(lookUp, done)
+			return
+		}
+		done(offset, timestamp, epoch, err)
+	})
+}
+
+func (p *Partition) findTimestamp(timestamp, upTo int64, timeout time.Duration, done onFound) {
 	if p.remote == nil {
 		p.log.OffsetForTimestamp(timestamp, upTo, done)
 		return
