@@ -17,6 +17,9 @@ func rebalance() *Beside {
 		oneIn: 16, most: 1,
 		shape: func(r *rand.Rand, o *Options) { // a broker must be free for the replicas of another
 			o.Cluster.Brokers, o.Cluster.Racks = max(o.Cluster.Brokers, 4), pick(r, 0, 2, 2, 3)
+			if o.Cluster.Distances != nil { // they are between racks
+				o.Cluster.Racks = max(o.Cluster.Racks, 2)
+			}
 			o.Cluster.LogDirs = max(o.Cluster.LogDirs, pick(r, 0, 2, 2))
 			for i := range o.Topics {
 				if t := &o.Topics[i]; t.MinISR == t.RF && r.IntN(3) > 0 {
