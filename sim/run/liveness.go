@@ -49,8 +49,13 @@ func (r runView) Unhealthy() []Violation     { return r.judge.unhealthy() }
 
 func (r runView) BuggifyHits(site buggify.Site) uint64 { return r.buggify.Hits[site] }
 
+// Until changes its rhythm in a long wait. A task that takes 60 ms of every 100 can run at each look.
 func (r runView) Until(end scheduler.Instant, condition func() bool) (bool, bool) {
-	outcome := r.until(end, condition)
+	const longWait, oddSlice = 45 * time.Second, 47 * time.Millisecond
+	outcome := r.until(min(end, r.world.Now().Add(longWait)), condition)
+	if outcome == outOfTime && r.world.Now() < end {
+		outcome = r.lookEvery(oddSlice, end, condition)
+	}
 	return outcome == reached, outcome == interrupted
 }
 

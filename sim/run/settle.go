@@ -88,6 +88,10 @@ const (
 
 // until runs the world until a condition holds, looking at it now and then, at most to end.
 func (r *run) until(end scheduler.Instant, condition func() bool) outcome {
+	return r.lookEvery(slice, end, condition)
+}
+
+func (r *run) lookEvery(step time.Duration, end scheduler.Instant, condition func() bool) outcome {
 	for !condition() {
 		if r.world.Now() >= end {
 			return outOfTime
@@ -96,7 +100,7 @@ func (r *run) until(end scheduler.Instant, condition func() bool) outcome {
 			r.result.Interrupted = true
 			return interrupted
 		}
-		r.world.RunUntil(min(r.world.Now().Add(slice), end))
+		r.world.RunUntil(min(r.world.Now().Add(step), end))
 		r.measure(false)
 	}
 	return reached
