@@ -56,11 +56,16 @@ func (b Batch) Each(scratch *Scratch, f func(Record) error) error {
 	if b.IsLegacy() || b.Codec() != None {
 		return b.eachWalked(scratch, f)
 	}
+	return b.eachPlain(scratch, math.MaxInt, f)
+}
+
+// eachPlain is Each of an uncompressed batch of version 2. A record keeps at most maxHeaders.
+func (b Batch) eachPlain(scratch *Scratch, maxHeaders int, f func(Record) error) error {
 	payload := b.Payload()
 	var r Record
 	for n := b.Count(); n > 0; n-- {
 		body, rest, ok := cutRecord(payload)
-		if !ok || !r.parseBody(body, scratch) {
+		if !ok || !r.parseBody(body, scratch, maxHeaders) {
 			return errRecord
 		}
 		payload = rest
@@ -89,10 +94,10 @@ func (b Batch) Records() (n int64) {
 }
 
 // parseBody reads a record without its length; false if it is none.
-func (r *Record) parseBody(body []byte, s *Scratch) bool {
+func (r *Record) parseBody(body []byte, s *Scratch, maxHeaders int) bool {
 	c := cursor{p: body[1:]} // the record's attributes are unused
 	r.TimestampDelta, r.OffsetDelta = c.varlong(), c.varint()
-	return r.parseFields(&c, s, math.MaxInt)
+	return r.parseFields(&c, s, maxHeaders)
 }
 
 // parseFields reads the key, the value and the headers, of which it keeps at most maxHeaders.

@@ -142,9 +142,7 @@ func (b Batch) Skim(scratch *Scratch, limit int, f func(Record) error) error {
 	if scratch == nil {
 		scratch = new(Scratch)
 	}
-	s, u := scratch, unpacker{who: worker, inPieces: limit == 0}
-	b.openRecords(&u)
-	defer u.close()
+	s := scratch
 	abridged := func(r Record) error {
 		if len(r.Key) > limit {
 			sum := sha256.Sum256(r.Key[limit:])
@@ -153,6 +151,13 @@ func (b Batch) Skim(scratch *Scratch, limit int, f func(Record) error) error {
 		}
 		return f(r)
 	}
+	if limit > 0 && !b.IsLegacy() && b.Codec() == None { // all records are in memory already
+		s.need = need{}
+		return b.eachPlain(s, skimmedHeaders, abridged)
+	}
+	u := unpacker{who: worker, inPieces: limit == 0}
+	b.openRecords(&u)
+	defer u.close()
 	err := b.walk(&u, func(h head) error {
 		switch size := u.left(h); {
 		case u.inPieces:
