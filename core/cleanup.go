@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/core/storage"
 )
@@ -11,9 +12,16 @@ import (
 // What the configuration says about the cleaning up of logs.
 
 func (b *Broker) cleanerConfig() storage.CleanerConfig {
-	c := b.cfg.Cleaner(b.dynamicConfig())
+	return CleanerConfig(b.cfg, b.dynamicConfig(), b.env.Memory)
+}
+
+// CleanerConfig is the configuration of a node's compaction.
+func CleanerConfig(
+	cfg *config.Config, dynamic config.Dynamic, memory env.Memory,
+) storage.CleanerConfig {
+	c := cfg.Cleaner(dynamic)
 	cleaner := storage.CleanerConfig{DedupeBufferBytes: c.DedupeBufferBytes, LoadPercent: c.LoadPercent, IOBufferBytes: c.IOBufferBytes}
-	if limit := b.env.Memory.CleanerKeys; limit > 0 {
+	if limit := memory.CleanerKeys; limit > 0 {
 		cleaner.DedupeBufferBytes = min(cleaner.DedupeBufferBytes, limit)
 	}
 	if c.Enabled {

@@ -8,6 +8,7 @@ import (
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/dlq"
+	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/group"
 	"github.com/lockstep/lockstep/core/metadata"
@@ -367,19 +368,25 @@ func (b *Broker) logConfig(p event.Partition) storage.LogConfig {
 // localLogConfig is logConfig without tiered storage. It depends on configs, not on the name.
 func (b *Broker) localLogConfig(topic string) storage.LogConfig {
 	c := b.topicConfig(topic)
-	leastInterval := storage.LeastIndexInterval(b.env.Memory.Indexes)
+	log := TopicLogConfig(c, b.env.Memory)
+	log.ProducerIDExpirationMs = b.dynamicLong("producer.id.expiration.ms")
+	log.TruncatedMaxBytes = b.cfg.TruncatedMaxBytes()
+	return log
+}
+
+// TopicLogConfig is what a topic decides of a log's configuration, without tiered storage.
+func TopicLogConfig(c config.TopicConfig, memory env.Memory) storage.LogConfig {
+	leastInterval := storage.LeastIndexInterval(memory.Indexes)
 	log := storage.LogConfig{
-		SegmentBytes:           int32(c.Long("segment.bytes")),
-		SegmentMs:              c.Long("segment.ms"),
-		IndexIntervalBytes:     int32(max(c.Long("index.interval.bytes"), leastInterval)),
-		SegmentIndexBytes:      int32(c.Long("segment.index.bytes")),
-		FlushMessages:          c.Long("flush.messages"),
-		FlushMs:                c.Long("flush.ms"),
-		MaxMessageBytes:        int32(c.Long("max.message.bytes")),
-		RetentionBytes:         c.Long("retention.bytes"),
-		RetentionMs:            c.Long("retention.ms"),
-		ProducerIDExpirationMs: b.dynamicLong("producer.id.expiration.ms"),
-		TruncatedMaxBytes:      b.cfg.TruncatedMaxBytes(),
+		SegmentBytes:       int32(c.Long("segment.bytes")),
+		SegmentMs:          c.Long("segment.ms"),
+		IndexIntervalBytes: int32(max(c.Long("index.interval.bytes"), leastInterval)),
+		SegmentIndexBytes:  int32(c.Long("segment.index.bytes")),
+		FlushMessages:      c.Long("flush.messages"),
+		FlushMs:            c.Long("flush.ms"),
+		MaxMessageBytes:    int32(c.Long("max.message.bytes")),
+		RetentionBytes:     c.Long("retention.bytes"),
+		RetentionMs:        c.Long("retention.ms"),
 	}
 	addCleanup(&log, c)
 	return log

@@ -114,6 +114,16 @@ func (b *Builder) Build() Batch {
 // Bytes is dst and, after Build, the batch.
 func (b *Builder) Bytes() []byte { return b.buf }
 
+// BuildGap returns a batch without records that takes the offsets from base to base+lastDelta, as
+// compaction leaves one.
+func BuildGap(base int64, lastDelta int32, leaderEpoch int32) Batch {
+	o := BatchOptions{BaseOffset: base, LeaderEpoch: leaderEpoch, ProducerID: NoProducerID}
+	b := NewBuilder(nil, o).Build()
+	binary.BigEndian.PutUint32(b[posLastOffsetDelta:], uint32(lastDelta))
+	b.seal(0, -1, -1, 0)
+	return b
+}
+
 func (b *Builder) putHeader(p Batch) {
 	o := &b.o
 	if o.ProducerID == NoProducerID {

@@ -24,6 +24,9 @@ type Cleaner struct {
 	// Settings confirms the logs' configurations before each compaction, if it is set. It calls done
 	// with false if they may be stale, and the cleaner then waits for its backoff.
 	Settings interface{ Confirm(done func(bool)) }
+	// Limit has the offset below which a log may be compacted, if it is set. A standby needs it:
+	// a record after its last cut must not supersede one before.
+	Limit interface{ CleanableEnd(*Log) int64 }
 
 	manager *Manager
 	cfg     CleanerConfig
@@ -126,7 +129,7 @@ func (c *Cleaner) dirtiest() (most dirtyRange) {
 		if !isCleanable(l) {
 			return
 		}
-		if d := dirtyRangeOf(l); d.isDue() && d.ratio > most.ratio {
+		if d := c.dirtyRangeOf(l); d.isDue() && d.ratio > most.ratio {
 			most = d
 		}
 	})
@@ -141,4 +144,11 @@ func isCleanable(l *Log) bool {
 		!l.rebuilder.isRunning &&
 		w.running == nil && !w.isPaused && !w.isUncleanable &&
 		len(l.corruption.current()) == 0 && !l.incomplete.is && !l.IsStartInDoubt()
+}
+
+func (c *Cleaner) dirtyRangeOf(l *Log) dirtyRange {
+	if c.Limit == nil {
+		return dirtyRangeOf(l)
+	}
+	return dirtyRangeBelow(l, c.Limit.CleanableEnd(l))
 }

@@ -13,12 +13,15 @@ type dirtyRange struct {
 
 // dirtyRangeOf ends the range before the first segment that reaches beyond the last stable offset,
 // is active, is not synced yet, or is younger than min.compaction.lag.ms.
-func dirtyRangeOf(l *Log) dirtyRange {
+func dirtyRangeOf(l *Log) dirtyRange { return dirtyRangeBelow(l, l.active.base) }
+
+// dirtyRangeBelow also ends the range before the first segment that reaches beyond a limit.
+func dirtyRangeBelow(l *Log, limit int64) dirtyRange {
 	d := dirtyRange{log: l, from: l.cleaned}
 	if d.from < l.localStart || d.from > l.written {
 		d.from = l.localStart
 	}
-	bound := min(l.LastStableOffset(), l.active.base, l.recoveryPoint)
+	bound := min(l.LastStableOffset(), l.active.base, l.recoveryPoint, limit)
 	now, lag := l.env.Loop.UnixMilli(), l.config.MinCompactionLagMs
 	clean, dirty := int64(0), int64(0)
 	for g, end := range l.segments.ends() {

@@ -111,12 +111,7 @@ func (f *snapshotFiles) take() []byte {
 // load reads the last good snapshot that is not beyond upTo, and its offset; without one
 // the log's first base.
 func (f *snapshotFiles) load(upTo int64, done func(from int64, all []ProducerState, err error)) {
-	at := int64(-1)
-	for _, s := range f.offsets {
-		if s <= upTo {
-			at = s
-		}
-	}
+	at := f.floor(upTo)
 	if at < 0 {
 		done(f.log.segments.first().base, nil, nil)
 		return
@@ -151,4 +146,42 @@ func (f *snapshotFiles) remove(match func(offset int64) bool, done func(error)) 
 			}, next)
 		},
 		func(next func(error)) { l.env.Disk.SyncDir(l.dir, next) })
+}
+
+// SnapshotProducers writes a producer snapshot at the end of a log, in the background. A later
+// truncation then replays only the batches after it, and not the whole segment.
+//
+// It removes the other snapshots within segments, except the newest one at or below each offset of
+// keep. It does nothing unless all appends are durable.
+func (m *Manager) SnapshotProducers(l *Log, keep []int64) {
+	f, offset := &l.snapshots, l.next
+	if l.down() != nil || l.synced < offset || !l.isSteady() || l.producers.isEmpty() {
+		return
+	}
+	isSpare := func(at int64) bool {
+		if g := l.segments.floor(at); at == offset || g != nil && g.base == at {
+			return false
+		}
+		return !slices.ContainsFunc(keep, func(k int64) bool { return f.floor(k) == at })
+	}
+	content := f.take()
+	l.upkeep.queue("snapshot producers", func(done func(error)) {
+		spare := slices.DeleteFunc(slices.Clone(f.offsets), func(at int64) bool { return !isSpare(at) })
+		steps(done,
+			func(next func(error)) { f.write(offset, content, next) },
+			func(next func(error)) {
+				f.remove(func(at int64) bool { return slices.Contains(spare, at) }, next)
+			})
+	}, nil)
+}
+
+// floor is the offset of the last snapshot that is not beyond upTo, or -1.
+func (f *snapshotFiles) floor(upTo int64) int64 {
+	at := int64(-1)
+	for _, s := range f.offsets {
+		if s <= upTo {
+			at = s
+		}
+	}
+	return at
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/google/btree"
 	"github.com/lockstep/lockstep/core/event"
@@ -125,6 +126,27 @@ func (m *Manager) StrayDir(p event.Partition, topicID [16]byte) *LogDir {
 		return s.home
 	}
 	return nil
+}
+
+// DeleteStrays deletes the logs that were set aside, except those of the topics that are needed.
+// The caller must create no log meanwhile. A broker never calls it: its operator decides.
+func (m *Manager) DeleteStrays(isNeeded func(topicID [16]byte) bool, done func(error)) {
+	var unneeded []*stray
+	m.strays.all.Ascend(func(s *stray) bool {
+		if !isNeeded(s.key.topicID) {
+			unneeded = append(unneeded, s)
+		}
+		return true
+	})
+	sequence(len(unneeded), func(i int, next func(error)) {
+		s := unneeded[i]
+		d, deleted := s.home, strings.TrimSuffix(s.name, straySuffix)+deleteSuffix
+		m.strays.remove(s)
+		steps(func(err error) { d.onError(err); next(err) },
+			func(next func(error)) { d.Disk().Rename(s.name, deleted, next) },
+			func(next func(error)) { d.Disk().SyncDir(".", next) },
+			func(next func(error)) { removeFile(d.Disk(), deleted, next) })
+	}, done)
 }
 
 // moveToStray sets aside a log that no partition uses.
