@@ -26,6 +26,10 @@ func (k *call) apiVersions() {
 		resp.ErrorCode = kerr.InvalidRequest.Code
 	case req.Version >= 5 && req.ClusterID != nil && !k.server.isMeant(*req.ClusterID, req.NodeID):
 		resp.ErrorCode = kerr.RebootstrapRequired.Code
+		if k.conn != nil {
+			k.replyAndClose(resp)
+			return
+		}
 	default:
 		if req.Version >= 3 && k.conn != nil {
 			k.conn.softwareName, k.conn.softwareVersion = shortened(req.ClientSoftwareName), shortened(req.ClientSoftwareVersion)
@@ -36,6 +40,16 @@ func (k *call) apiVersions() {
 		links.Echo(req, resp)
 	}
 	k.reply(resp)
+}
+
+// replyAndClose ends a connection that the client cannot use, once the response is sent.
+//
+// Counter-example without it: a consumer's connection to its coordinator is the first to reach
+// another cluster. The client closes only its other connections, and its commits wait for this one.
+func (k *call) replyAndClose(resp *kmsg.ApiVersionsResponse) {
+	k.audit(resp)
+	k.one[0].Bytes = wire.AppendResponse(nil, k.req, resp)
+	k.replyChunks(k.one[:], k.conn.close)
 }
 
 // addDialCheck responds only to a node that has authenticated, on a listener for nodes.

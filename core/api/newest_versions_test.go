@@ -29,6 +29,10 @@ func TestAClientIsToldThatItMeansAnotherNode(t *testing.T) {
 		if (len(resp.ApiKeys) > 0) != (a.want == nil) {
 			t.Errorf("%d keys with %v", len(resp.ApiKeys), a.want)
 		}
+		if a.want != nil {
+			x.expectClosed()
+			x = c.client()
+		}
 	}
 }
 

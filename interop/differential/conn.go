@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kbin"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -41,7 +42,8 @@ func (c *conn) ask(req kmsg.Request) (kmsg.Response, error) {
 		}
 	}
 	resp, err := c.exchange(req)
-	if err != nil {
+	versions, _ := resp.(*kmsg.ApiVersionsResponse)
+	if err != nil || versions != nil && versions.ErrorCode == kerr.RebootstrapRequired.Code {
 		c.close()
 	}
 	return resp, err
