@@ -1,5 +1,6 @@
 // Package backup copies a running cluster into a directory of Kafka's formats, as a client that reads
-// everything, and makes the log directories of new nodes of such a copy.
+// everything, and makes the log directories of new nodes of such a copy. A Follower is a copy that
+// never ends; package standby stores and promotes it.
 //
 // The package is deterministic and reaches the world only through package seam, so lockstepd and
 // the simulator run the same code.
@@ -12,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/internal/admin/seam"
 )
@@ -35,12 +37,37 @@ type Options struct {
 // backup is one under way.
 type backup struct {
 	o       Options
+	to      destination
 	cluster *cluster
 	logs    []*logCopy // sorted by partition
 	configs *configs
 	taken   time.Time
 	written atomic.Int64
 	all     int64
+
+	inWindow atomic.Int64 // batches that the logs' tails hold
+}
+
+// destination is where the copies are: a backup's directory, or a Follower's store.
+type destination interface {
+	// open returns the copy of a partition, or nil if the destination has no use for it.
+	open(p event.Partition, topicID [16]byte) (*logCopy, error)
+	// drop gets the copy of a partition that the cluster has deleted.
+	drop(l *logCopy) error
+	// verify makes a copy a prefix of the leader's log.
+	verify(l *logCopy, lead leadership) error
+	// continueAt moves a copy to an offset below which the leader returns no records.
+	continueAt(l *logCopy, lead leadership, start int64) error
+}
+
+func newBackup(o Options, patience time.Duration) *backup {
+	if o.Retrying == nil {
+		o.Retrying = func(error) {}
+	}
+	b := &backup{o: o}
+	b.cluster = &cluster{client: o.Client, host: o.Host, retrying: o.Retrying, patience: patience}
+	b.to = directory{b}
+	return b
 }
 
 // Run makes a backup. What it returns is in the directory, too. After an error the directory says that it is not finished.
@@ -48,10 +75,7 @@ type backup struct {
 // Everything acknowledged before Run began is in it. Its logs are consistent: no committed offset
 // or share state is ahead of its records, and each transaction is there as a whole or not at all.
 func Run(o Options) (m *Manifest, err error) {
-	if o.Retrying == nil {
-		o.Retrying = func(error) {}
-	}
-	b := &backup{o: o, cluster: &cluster{client: o.Client, host: o.Host, retrying: o.Retrying}}
+	b := newBackup(o, retryFor)
 	if err := b.cluster.refresh(); err != nil && b.cluster.known == nil {
 		return nil, fmt.Errorf("listing the topics: %w", err) // a wrong address: do not retry
 	}
@@ -98,6 +122,7 @@ func (b *backup) finish() (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
+	records = append(records, producerIDsAfter(b.lastProducerID()))
 	if err := b.makeDataDir(m, records); err != nil {
 		return nil, asWriteError(err)
 	}
@@ -110,8 +135,9 @@ func (b *backup) finish() (*Manifest, error) {
 func (b *backup) syncLogs() error {
 	errs := make([]error, len(b.logs))
 	b.o.Host.Parallel(len(b.logs), copiesAtOnce, func(i int) {
-		if errs[i] = b.logs[i].dropBefore(b.logs[i].start); errs[i] == nil {
-			errs[i] = b.logs[i].sync()
+		l := b.logs[i]
+		if errs[i] = l.segments.dropBefore(l.start); errs[i] == nil {
+			errs[i] = l.segments.sync()
 		}
 	})
 	return cmp.Or(errs...)
@@ -140,7 +166,7 @@ func (b *backup) manifestTopics(v *view) (topics []Topic) {
 		t, p := &topics[len(topics)-1], v.partition(l.partition, l.topicID)
 		t.Partitions = append(t.Partitions, Partition{
 			Index: p.Partition, Replicas: p.Replicas, LeaderEpoch: max(p.LeaderEpoch, l.epoch),
-			Start: max(l.start, l.bases[0]), End: l.next, Files: l.files,
+			Start: max(l.start, l.segments.bases[0]), End: l.next, Files: l.segments.files,
 			SkippedRemote: l.skippedRemote,
 		})
 	}

@@ -24,8 +24,14 @@ type cluster struct {
 	client   seam.Client
 	host     seam.Host
 	retrying func(reason error)
-	view     *view   // the latest complete one; nil before the first
-	known    []int32 // the brokers that were listed last, even if that view was not complete
+	patience time.Duration // how long persist tries without progress
+	id       string        // empty until a broker has responded
+	view     *view         // the latest complete one; nil before the first
+	known    []int32       // the brokers that were listed last, even if that view was not complete
+
+	// After resetAfter with only older views, the cluster counts as reset. 0: never.
+	resetAfter    time.Duration
+	outdatedSince time.Time
 }
 
 // view is the cluster's metadata. It does not change.
@@ -90,11 +96,18 @@ func (c *cluster) accept(v *view, failures map[int32]error) error {
 			return fmt.Errorf("broker %d: %w", id, err)
 		}
 	}
-	if c.view != nil && c.view.hasNewerEpoch(v) {
+	if c.view != nil && c.view.hasNewerEpoch(v) && !c.isReset() {
 		return errors.New("the brokers that respond have outdated metadata")
 	}
-	c.view = v
+	c.view, c.id, c.outdatedSince = v, v.id, time.Time{}
 	return nil
+}
+
+func (c *cluster) isReset() bool {
+	if c.outdatedSince.IsZero() {
+		c.outdatedSince = c.host.Now()
+	}
+	return c.resetAfter > 0 && c.host.Now().Sub(c.outdatedSince) >= c.resetAfter
 }
 
 func (c *cluster) askViews(brokers []int32, answers map[int32]*view, failures map[int32]error) {
@@ -119,6 +132,10 @@ func (c *cluster) askView(broker int32) (*view, error) {
 		return nil, errors.New("the broker has not loaded the cluster's metadata yet")
 	}
 	v := &view{id: deref(resp.ClusterID), topics: map[string]*sourceTopic{}}
+	if c.id != "" && v.id != c.id {
+		return nil, fmt.Errorf("the broker belongs to cluster %s, and the copy is of cluster %s",
+			v.id, c.id)
+	}
 	for _, t := range resp.Topics {
 		if err := kerr.ErrorForCode(t.ErrorCode); err != nil {
 			return nil, fmt.Errorf("topic %s: %w", deref(t.Topic), err)
@@ -193,7 +210,7 @@ func deref(s *string) string {
 // errProgress is wrapped by the error of a try that got something done before it failed.
 var errProgress = errors.New("interrupted")
 
-// persist repeats try until it succeeds, with fresh metadata each time. It fails after retryFor
+// persist repeats try until it succeeds, with fresh metadata each time. It fails after c.patience
 // without progress, and at once on a permanent error.
 func (c *cluster) persist(what string, try func() error) error {
 	for since := c.host.Now(); ; {
@@ -204,7 +221,7 @@ func (c *cluster) persist(what string, try func() error) error {
 		switch {
 		case err == nil:
 			return nil
-		case seam.IsPermanent(err) || c.host.Now().Sub(since) > retryFor:
+		case seam.IsPermanent(err) || c.host.Now().Sub(since) > c.patience:
 			return fmt.Errorf("%s: %w", what, err)
 		}
 		c.retrying(fmt.Errorf("%s: %w", what, err))

@@ -22,6 +22,9 @@ type configs struct {
 
 	isTiered     map[string]bool  // by topic
 	segmentBytes map[string]int64 // by topic
+
+	forStore map[string]map[string]string // by topic: the effective values of storeKeys
+	topicIDs map[string][16]byte
 }
 
 // resource is what configs are of.
@@ -50,21 +53,26 @@ func (b *backup) describeConfigs() error {
 	if err := b.cluster.persist("describing configs", b.askConfigs); err != nil {
 		return err
 	}
+	b.configureLogs()
+	return nil
+}
+
+func (b *backup) configureLogs() {
 	for _, l := range b.logs {
 		policy := b.configs.retention[l.partition.Topic]["cleanup.policy"]
 		l.isCompacted = slices.Contains(config.SplitList(policy), "compact")
 		// A restored broker copies, deletes and expires whole segments, so they keep their size.
 		l.isTiered = b.configs.isTiered[l.partition.Topic]
-		if size := b.configs.segmentBytes[l.partition.Topic]; l.isTiered && size > 0 {
-			l.rollAt = min(size, segmentBytes)
+		if size := b.configs.segmentBytes[l.partition.Topic]; l.segments != nil && size > 0 {
+			l.segments.rollAt = min(size, segmentBytes)
 		}
 	}
-	return nil
 }
 
 func (b *backup) askConfigs() error {
 	c := &configs{retention: map[string]map[string]string{}, settings: map[string]string{}}
 	c.isTiered, c.segmentBytes = map[string]bool{}, map[string]int64{}
+	c.forStore, c.topicIDs = map[string]map[string]string{}, map[string][16]byte{}
 	byBroker, err := b.configResources(c)
 	if err != nil {
 		return err
@@ -82,22 +90,20 @@ func (b *backup) askConfigs() error {
 }
 
 // configResources returns all that may have configs, by the broker to ask. A topic's effective
-// values come from the file of a broker that hosts it: the leader of its first partition.
+// values come from the file of a broker that hosts it: its first leader, if it has one.
 func (b *backup) configResources(c *configs) (map[int32][]resource, error) {
 	all := map[int32][]resource{seam.AnyBroker: {{metadata.ResourceBroker, ""}}}
 	for _, id := range b.cluster.view.brokers {
 		all[id] = append(all[id], resource{metadata.ResourceBroker, strconv.Itoa(int(id))})
 	}
-	for _, l := range b.logs {
-		if l.partition.Index > 0 {
-			continue
+	for _, name := range b.cluster.view.names() {
+		t, leader := b.cluster.view.topics[name], int32(seam.AnyBroker)
+		hasLeader := func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader >= 0 }
+		if i := slices.IndexFunc(t.partitions, hasLeader); i >= 0 {
+			leader = t.partitions[i].Leader
 		}
-		switch lead, err := b.cluster.leader(l); {
-		case err == nil:
-			all[lead.broker] = append(all[lead.broker], resource{metadata.ResourceTopic, l.partition.Topic})
-		case err != errGone:
-			return nil, err
-		}
+		c.topicIDs[name] = t.id
+		all[leader] = append(all[leader], resource{metadata.ResourceTopic, name})
 	}
 	req := kmsg.NewPtrListConfigResourcesRequest()
 	req.ResourceTypes = []int8{metadata.ResourceClientMetrics, metadata.ResourceGroup}
@@ -115,7 +121,7 @@ func (b *backup) configResources(c *configs) (map[int32][]resource, error) {
 	}
 	if resp.Version < 1 { // Kafka before 4.1
 		c.notes = append(c.notes, "the brokers are too old to list the groups that have "+
-			"configs: group configs are not in the backup")
+			"configs: group configs are not copied")
 	}
 	return all, nil
 }
@@ -140,6 +146,7 @@ func (b *backup) askSome(c *configs, broker int32, resources []resource) error {
 		}
 		if x.ResourceType == kmsg.ConfigResourceTypeTopic {
 			c.addTiering(x.ResourceName, x.Configs)
+			c.forStore[x.ResourceName] = valuesOf(storeKeys, x.Configs)
 		}
 	}
 	return nil
@@ -150,7 +157,7 @@ func (c *configs) add(r resource, x *kmsg.DescribeConfigsResponseResourceConfig)
 	case x.Source != r.source():
 	case r.kind == metadata.ResourceTopic && enablesTiering(x.Name, x.Value): // see Topic.Tiered
 	case x.Value == nil:
-		c.notes = append(c.notes, fmt.Sprintf("%s of %s %q is secret and not in the backup: set it again",
+		c.notes = append(c.notes, fmt.Sprintf("%s of %s %q is secret and not copied: set it again",
 			x.Name, kmsg.ConfigResourceType(r.kind), r.name))
 	default:
 		c.records = append(c.records, &metadata.ConfigRecord{
@@ -169,6 +176,16 @@ func (c *configs) add(r resource, x *kmsg.DescribeConfigsResponseResourceConfig)
 			c.settings[x.Name] = *x.Value
 		}
 	}
+}
+
+func valuesOf(keys []string, all []kmsg.DescribeConfigsResponseResourceConfig) map[string]string {
+	values := map[string]string{}
+	for _, x := range all {
+		if x.Value != nil && slices.Contains(keys, x.Name) {
+			values[x.Name] = *x.Value
+		}
+	}
+	return values
 }
 
 // addTiering takes the effective values of a tiered topic.

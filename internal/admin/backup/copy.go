@@ -9,10 +9,14 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// copiesAtOnce is how many partitions are read at the same time.
-const copiesAtOnce = 8
+const (
+	copiesAtOnce = 8   // partitions that are read with requests of their own
+	checksAtOnce = 64  // copies that are compared with their leaders
+	writesAtOnce = 256 // partitions of a response that are stored
+)
 
 // follow refreshes the view, and makes the logs those of its topics.
 func (b *backup) follow() error {
@@ -31,11 +35,13 @@ func (b *backup) follow() error {
 			l := have[p]
 			if l == nil {
 				var err error
-				if l, err = newLogCopy(b.o.Dir, p, v.topics[name].id); err != nil {
+				if l, err = b.to.open(p, v.topics[name].id); err != nil {
 					return err
 				}
 			}
-			b.logs = append(b.logs, l)
+			if l != nil {
+				b.logs = append(b.logs, l)
+			}
 		}
 	}
 	return nil
@@ -54,11 +60,11 @@ func (b *backup) dropDeleted() (err error) {
 	b.logs = slices.DeleteFunc(b.logs, func(l *logCopy) bool {
 		isDeleted := b.cluster.view.partition(l.partition, l.topicID) == nil
 		if isDeleted {
-			err = errors.Join(err, b.o.Dir.Remove(l.name))
+			err = errors.Join(err, b.to.drop(l))
 		}
 		return isDeleted
 	})
-	return asWriteError(err)
+	return err
 }
 
 // catchUp copies what the logs have by now.
@@ -83,12 +89,7 @@ func (b *backup) copyTo(ends sample) error {
 	}
 	return b.cluster.persist("reading records", func() error {
 		before := b.written.Load()
-		errs := make([]error, len(logs))
-		b.o.Host.Parallel(len(logs), copiesAtOnce, func(i int) {
-			if end, ok := ends[logs[i].partition]; ok {
-				errs[i] = b.copyLog(logs[i], end)
-			}
-		})
+		errs := b.copyOnce(logs, ends)
 		if i := slices.IndexFunc(errs, seam.IsPermanent); i >= 0 {
 			return errs[i]
 		}
@@ -100,57 +101,69 @@ func (b *backup) copyTo(ends sample) error {
 	})
 }
 
-func (b *backup) copyLog(l *logCopy, end offset) error {
-	lead, err := b.cluster.leader(l)
-	switch {
-	case err == errGone || err == nil && lead.epoch != end.epoch:
-		return nil
-	case err != nil:
-		return err
-	}
-	if err = b.verify(l, lead); err == nil && b.o.SkipRemote && l.isTiered {
-		err = b.skipRemote(l, lead)
-	}
-	for err == nil && l.next < max(end.at, l.successorsEnd) {
-		err = b.copyPart(l, lead, max(end.at, l.successorsEnd))
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", l.partition, err)
-	}
-	return nil
+// task is to extend a copy up to an end.
+type task struct {
+	*logCopy
+	lead leadership
+	at   int64
+	err  error
 }
 
-// verify makes sure that the copy is a prefix of the leader's log, or else empties it.
-//
-// Counter-example without it: the backup copies offsets 0 to 99. An unclean election truncates the
-// log to 50, and producers fill it to 120 again. The backup continues at 100: it has 50 records
-// that the cluster lost, and lacks the 50 acknowledged ones in their place.
-func (b *backup) verify(l *logCopy, lead leadership) error {
-	if l.verifiedIn == lead.epoch {
-		return nil
-	}
-	isPrefix := false
-	if l.epoch >= 0 {
-		var err error
-		isPrefix, err = b.cluster.hasPrefix(lead, l.epoch, l.next)
-		if isPrefix && err == nil {
-			isPrefix, err = b.cluster.hasBatchAt(lead, l.next-1)
-		}
-		if err != nil && !(b.o.SkipRemote && errors.Is(err, errRemote)) {
-			return err
+func (t *task) end() int64 { return max(t.at, t.successorsEnd) }
+
+func (t *task) isDone() bool { return t.err != nil || t.next >= t.end() }
+
+// copyOnce tries to extend each copy, and returns the errors.
+func (b *backup) copyOnce(logs []*logCopy, ends sample) (errs []error) {
+	var tasks []*task
+	for _, l := range logs {
+		end, isListed := ends[l.partition]
+		switch lead, err := b.cluster.leader(l); {
+		case !isListed, err == errGone:
+		case err != nil:
+			errs = append(errs, err)
+		case lead.epoch == end.epoch:
+			tasks = append(tasks, &task{logCopy: l, lead: lead, at: end.at})
 		}
 	}
-	if !isPrefix {
-		if err := l.reset(); err != nil {
-			return err
+	isVerified := func(t *task) bool { return t.verifiedIn == t.lead.epoch }
+	b.each(tasks, isVerified, checksAtOnce, b.prepare)
+	b.copyTogether(tasks)
+	b.each(tasks, (*task).isDone, copiesAtOnce, b.copyAlone)
+	for _, t := range tasks {
+		if t.err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", t.partition, t.err))
 		}
 	}
-	l.verifiedIn, l.successorsEnd = lead.epoch, min(l.successorsEnd, l.next)
-	return nil
+	return errs
+}
+
+// each runs a step of the tasks that are not to be skipped.
+func (b *backup) each(tasks []*task, skip func(*task) bool, atOnce int, step func(*task) error) {
+	tasks = slices.DeleteFunc(slices.Clone(tasks), skip)
+	b.o.Host.Parallel(len(tasks), atOnce, func(i int) { tasks[i].err = step(tasks[i]) })
+}
+
+// prepare makes a copy fit a new leader.
+func (b *backup) prepare(t *task) error {
+	if err := b.to.verify(t.logCopy, t.lead); err != nil {
+		return err
+	}
+	t.verifiedIn = t.lead.epoch
+	return b.skipRemote(t.logCopy, t.lead)
+}
+
+// copyAlone reads a partition with requests of its own. It deals with all that a leader may answer.
+func (b *backup) copyAlone(t *task) error {
+	err := b.skipRemote(t.logCopy, t.lead)
+	for err == nil && t.next < t.end() {
+		err = b.copyPart(t.logCopy, t.lead, t.end())
+	}
+	return err
 }
 
 func (b *backup) copyPart(l *logCopy, lead leadership, end int64) error {
-	got, err := b.cluster.fetch(lead, l.next)
+	got, err := b.cluster.fetch(lead, l.next, fetchBytes)
 	switch {
 	case errors.Is(err, kerr.OffsetOutOfRange):
 		return b.skipDeleted(l, lead)
@@ -170,15 +183,26 @@ func (b *backup) copyPart(l *logCopy, lead leadership, end int64) error {
 		return b.o.Host.Sleep(retryAfter)
 	}
 	before := l.next
-	if got.RecordBatches, err = confirmed(got.RecordBatches); err != nil {
-		return err
-	}
-	size, err := l.append(got.RecordBatches, end, got.HighWatermark)
+	err = b.store(l, got, end)
 	if err == nil && l.next == before {
 		return fmt.Errorf("the leader returned no complete batch at offset %d", before)
 	}
+	return err
+}
+
+// store appends the batches of a response that begin below an end.
+func (b *backup) store(l *logCopy, got *kmsg.FetchResponseTopicPartition, end int64) error {
+	batches, err := confirmed(got.RecordBatches)
+	if err != nil {
+		return err
+	}
+	held := len(l.tail.batches)
+	size, err := l.append(batches, end, got.HighWatermark)
 	if written := b.written.Add(size); b.o.Progress != nil {
 		b.o.Progress(written, max(written, b.all))
+	}
+	if b.inWindow.Add(int64(len(l.tail.batches)-held)) > mostInWindow && l.tail.isOpen {
+		return cmp.Or(err, errFullWindow)
 	}
 	return err
 }
@@ -190,7 +214,7 @@ func (b *backup) skipDeleted(l *logCopy, lead leadership) error {
 		return err
 	}
 	if start := starts[l.partition].at; start > l.next {
-		return l.startAt(start)
+		return b.to.continueAt(l, lead, start)
 	}
 	err = fmt.Errorf("offset %d: %w", l.next, kerr.OffsetOutOfRange)
 	return b.cluster.explain(lead, l.next, err)

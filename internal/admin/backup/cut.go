@@ -66,6 +66,7 @@ type matchedRun struct {
 type cut struct {
 	round int
 	ends  map[*logCopy]int64 // of the logs that transactions use; others keep all they have
+	from  *search
 }
 
 func newSearch(logs []*logCopy, rounds []sample) *search {
@@ -217,7 +218,7 @@ func (s *search) matters(d doubt, k int) bool {
 // extend returns the smallest cut that includes round k and satisfies the dependencies, or nil if
 // that cut reaches beyond round k+1.
 func (s *search) extend(k int, dependencies []dependency) *cut {
-	c := &cut{round: k, ends: map[*logCopy]int64{}}
+	c := &cut{round: k, ends: map[*logCopy]int64{}, from: s}
 	for _, l := range s.logs {
 		if s.inTxns[l] {
 			c.ends[l] = s.marks[l][k]

@@ -91,22 +91,30 @@ func sumFile(dir seam.Dir, parent, name string) (File, error) {
 // format is core.Format. It first creates the directory of the metadata log, which holds
 // credentials, so that other users cannot read it now or while the node runs.
 func format(host seam.Host, dirs []seam.Dir, cfg *config.Config, f core.Formatting) error {
-	if size := len(bytes.Join(metadata.MarshalAll(f.Metadata, metadata.DefaultVersion), nil)); size > maxMetadata {
-		return fmt.Errorf("the cluster's topics and configs take %d bytes of metadata; the "+
-			"limit for a new cluster is %d", size, maxMetadata)
+	if err := checkSize(f.Metadata); err != nil {
+		return err
 	}
 	if err := dirs[0].Mkdir(raft.MetadataDir); err != nil {
 		return err
 	}
-	return host.RunCore(dirs, func(e *env.Env, done func(error)) {
+	return seam.RunCore(host, dirs, func(e *env.Env, done func(error)) {
 		core.Format(e, cfg, f, func(_ storage.MetaProperties, err error) { done(err) })
 	})
+}
+
+func checkSize(records []metadata.Record) error {
+	size := len(bytes.Join(metadata.MarshalAll(records, metadata.DefaultVersion), nil))
+	if size > maxMetadata {
+		return fmt.Errorf("the cluster's topics and configs take %d bytes of metadata; the "+
+			"limit for a new cluster is %d", size, maxMetadata)
+	}
+	return nil
 }
 
 // settle opens the logs in directories as a broker would, and closes them: so they get their indexes and what else belongs to a clean shutdown.
 // It makes sure that each has all of its offsets.
 func settle(host seam.Host, dirs []seam.Dir, topics []Topic) error {
-	return host.RunCore(dirs, func(e *env.Env, done func(error)) {
+	return seam.RunCore(host, dirs, func(e *env.Env, done func(error)) {
 		var logDirs []*storage.LogDir
 		for i, dir := range dirs {
 			own := *e
@@ -147,7 +155,7 @@ func checkLogs(logs *storage.Manager, topics []Topic) (err error) {
 
 // readMetadata gives the records that a backup's metadata log begins with, without those about topics and brokers.
 func readMetadata(dir seam.Dir, m *Manifest) (records []metadata.Record, err error) {
-	content, err := readFile(dir, bootstrapName)
+	content, err := seam.ReadFile(dir, bootstrapName)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && crc32.Checksum(content, castagnoli) != m.Metadata.CRC {
 		return nil, fmt.Errorf("%s has changed since the backup", path.Join(dir.Path(), bootstrapName))
 	}

@@ -47,8 +47,7 @@ func (b *backup) describe(m *Manifest) (records []metadata.Record, err error) {
 		}
 		records = append(records, secrets...)
 	}
-	producers := &metadata.ProducerIdsRecord{NextProducerID: b.nextProducerID()}
-	return append(records, producers), nil
+	return records, nil
 }
 
 // unusedProducerIDs is how many producer ids a restored cluster passes over.
@@ -59,12 +58,17 @@ func (b *backup) describe(m *Manifest) (records []metadata.Record, err error) {
 // acknowledged and dropped.
 const unusedProducerIDs = 1_000_000
 
-func (b *backup) nextProducerID() int64 {
+func producerIDsAfter(last int64) metadata.Record {
+	return &metadata.ProducerIdsRecord{NextProducerID: last + 1 + unusedProducerIDs}
+}
+
+// lastProducerID is the highest one that was copied, or -1.
+func (b *backup) lastProducerID() int64 {
 	last := int64(-1)
 	for _, l := range b.logs {
 		last = max(last, l.producer)
 	}
-	return last + 1 + unusedProducerIDs
+	return last
 }
 
 func (b *backup) describeFeatures() ([]metadata.Record, error) {

@@ -1,11 +1,8 @@
 package backup
 
 import (
-	"errors"
 	"fmt"
 	"hash/crc32"
-	"io/fs"
-	"path"
 	"slices"
 
 	"github.com/lockstep/lockstep/internal/admin/seam"
@@ -34,45 +31,13 @@ func scan(dir seam.Dir, name string, use func([]byte) error) (f File, err error)
 	}
 }
 
-func readFile(dir seam.Dir, name string) (content []byte, err error) {
-	_, err = scan(dir, name, func(p []byte) error {
-		content = append(content, p...)
-		return nil
-	})
-	return content, err
-}
-
-// writeDurably writes a whole file or none. Its temporary file must not exist.
-func writeDurably(dir seam.Dir, name string, content []byte) error {
-	err := dir.Append(name+".tmp", content)
-	if err == nil {
-		err = dir.Sync(name + ".tmp")
-	}
-	if err == nil {
-		err = dir.Rename(name+".tmp", name)
-	}
-	if err != nil {
-		return err
-	}
-	return dir.SyncDir(path.Dir(name))
-}
-
-// ownNames lists a directory without foreign files. A directory that does not exist is empty.
-func ownNames(dir seam.Dir) ([]string, error) {
-	names, err := dir.List(".")
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return slices.DeleteFunc(names, seam.IsForeign), err
-}
-
 // markUnfinished creates a directory with a marker file, and removes what an earlier try left
 // there. The marker stays until markFinished.
 func markUnfinished(dir seam.Dir, marker, command string) error {
 	if err := dir.Mkdir("."); err != nil {
 		return err
 	}
-	names, err := ownNames(dir)
+	names, err := seam.OwnNames(dir)
 	if err == nil && !slices.Contains(names, marker) {
 		text := "lockstepd %s has not finished here. It starts over when it is run again.\n"
 		err = dir.Append(marker, fmt.Appendf(nil, text, command))
@@ -105,7 +70,7 @@ func markFinished(dir seam.Dir, marker string) error {
 // claim makes sure that a directory is there for a new backup: an empty one, or one with a backup
 // that was not finished, which is removed.
 func claim(dir seam.Dir) error {
-	switch names, err := ownNames(dir); {
+	switch names, err := seam.OwnNames(dir); {
 	case err != nil:
 		return err
 	case slices.Contains(names, unfinishedFile):

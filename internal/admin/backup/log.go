@@ -3,31 +3,20 @@ package backup
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"math"
-	"path"
 
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/record"
-	"github.com/lockstep/lockstep/internal/admin/seam"
 )
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-// segmentBytes is the size at which a new segment begins, Kafka's default.
-const segmentBytes = 1 << 30
-
-// logCopy is a partition's log as it is written: Kafka's segments without their indexes. The broker
-// that opens them makes the indexes.
+// logCopy is how far a partition is copied. Its sink has the records.
 type logCopy struct {
 	partition   event.Partition
 	topicID     [16]byte
 	isCompacted bool
 	isTiered    bool
-	rollAt      int64 // the size in bytes at which a new segment begins
-	dir         seam.Dir
-	name        string // of its directory in dir
+	sink        sink
+	segments    *segmentFiles // the sink in a backup's directory; nil in a Follower
 
 	start      int64 // the leader has deleted the records below it
 	next       int64 // offset that the log continues with
@@ -44,98 +33,47 @@ type logCopy struct {
 	skipsRemote   bool  // start has moved over records that are in the remote store
 	skippedRemote int64 // how many offsets that were, at the cut
 
-	files     []File // there is at least one
-	bases     []int64
-	unwritten []byte // the end of the last file; empty between calls
-
 	tail tail
 }
 
-// newLogCopy creates an empty copy that begins at offset 0.
-func newLogCopy(dir seam.Dir, p event.Partition, topicID [16]byte) (*logCopy, error) {
-	l := &logCopy{partition: p, topicID: topicID, dir: dir, name: p.String()}
-	l.producer, l.verifiedIn, l.rollAt = -1, math.MinInt32, segmentBytes
-	err := dir.Mkdir(l.name)
-	if err == nil {
-		err = dir.Append(l.path(partitionFile), []byte("version: 0\ntopic_id: "+idText(topicID)))
-	}
-	if err != nil {
-		return nil, asWriteError(err)
-	}
-	return l, l.reset()
+// sink stores the batches of a copy.
+type sink interface {
+	// take adds a batch. It may wait in memory until flush.
+	take(b record.Batch) error
+	flush() error
+	// skipTo moves the end over offsets without records.
+	skipTo(offset int64) error
+	// startAt is skipTo when the leader has deleted all records below the offset.
+	startAt(offset int64) error
 }
 
-const partitionFile = "partition.metadata"
+// unverified is the value of verifiedIn that no leader has.
+const unverified = math.MinInt32
 
-// asWriteError marks an error of the backup's own disk.
-func asWriteError(err error) error {
-	if err == nil {
-		return nil
-	}
-	return seam.AsPermanent(fmt.Errorf("cannot write the backup: %w", err))
+func newLogCopy(p event.Partition, topicID [16]byte, to sink) *logCopy {
+	l := &logCopy{partition: p, topicID: topicID, sink: to, producer: -1, verifiedIn: unverified}
+	l.forget()
+	return l
 }
 
-func (l *logCopy) path(file string) string { return path.Join(l.name, file) }
-
-func (l *logCopy) last() *File { return &l.files[len(l.files)-1] }
-
-// reset empties the log.
-func (l *logCopy) reset() error {
+// forget makes the copy an empty one at offset 0. It does not change the sink.
+func (l *logCopy) forget() {
 	l.start, l.next, l.epoch, l.successorsEnd, l.passedTo = 0, 0, -1, 0, 0
 	l.skipsRemote = false
 	named := l.tail.named
 	l.tail = newTail(l.partition.Topic)
 	l.tail.named = named
-	if len(l.files) == 1 && l.last().Size == 0 && l.bases[0] == 0 {
-		return nil
-	}
-	if err := l.keepSegments(0); err != nil {
-		return err
-	}
-	return l.roll(0)
 }
 
-// keepSegments removes all segments but the first n.
-func (l *logCopy) keepSegments(n int) (err error) {
-	for _, f := range l.files[n:] {
-		err = errors.Join(err, l.dir.Remove(l.path(f.Name)))
-	}
-	l.files, l.bases = l.files[:n], l.bases[:n]
-	return asWriteError(err)
-}
-
-// roll begins a segment, in place of the last one if that is empty.
-func (l *logCopy) roll(base int64) error {
-	err := l.flush()
-	if n := len(l.files); err == nil && n > 0 && l.last().Size == 0 {
-		err = l.keepSegments(n - 1)
-	}
+// check takes the result of a call of the sink. After an error the sink may lack what was taken.
+func (l *logCopy) check(err error) error {
 	if err != nil {
-		return err
+		l.verifiedIn = unverified
 	}
-	l.files, l.bases = append(l.files, File{Name: segmentName(base)}), append(l.bases, base)
-	return asWriteError(l.dir.Append(l.path(l.last().Name), nil))
+	return err
 }
 
-func segmentName(base int64) string { return fmt.Sprintf("%020d.log", base) }
-
-func (l *logCopy) flush() error {
-	if len(l.unwritten) == 0 {
-		return nil
-	}
-	err := l.dir.Append(l.path(l.last().Name), l.unwritten)
-	l.unwritten = nil
-	return asWriteError(err)
-}
-
-// sync makes the log durable.
-func (l *logCopy) sync() error {
-	err := l.dir.Sync(l.path(partitionFile))
-	for _, f := range l.files {
-		err = errors.Join(err, l.dir.Sync(l.path(f.Name)))
-	}
-	return asWriteError(errors.Join(err, l.dir.SyncDir(l.name)))
-}
+func (l *logCopy) flush() error { return l.check(l.sink.flush()) }
 
 // append takes the whole batches of a response that continue the log and begin below an end, and
 // returns their size. If the next batch begins at or above the end, the log continues at the end.
@@ -175,38 +113,27 @@ func (l *logCopy) take(b record.Batch) error {
 	if !h.IsLegacy() && !b.CheckCRC() {
 		return fmt.Errorf("the leader's batch at offset %d is corrupt", h.BaseOffset)
 	}
-	var err error
-	switch size, base := l.last().Size, l.bases[len(l.bases)-1]; {
-	case h.BaseOffset < base:
-		// DeleteRecords left the end of this batch. To a broker, a batch that begins before its
-		// segment is corrupt.
-		err = l.roll(h.BaseOffset)
-	case size > 0 && size+int64(len(b)) > l.rollAt, h.LastOffset()-base > math.MaxInt32:
-		err = l.roll(h.BaseOffset)
-	}
-	if err != nil {
+	if err := l.check(l.sink.take(b)); err != nil {
 		return err
 	}
-	f := l.last()
-	l.unwritten = append(l.unwritten, b...)
-	f.Size, f.CRC = f.Size+int64(len(b)), crc32.Update(f.CRC, castagnoli, b)
 	l.next = h.NextOffset()
 	l.epoch, l.producer = max(l.epoch, h.LeaderEpoch), max(l.producer, h.ProducerID)
 	l.tail.add(b, l.position())
 	return nil
 }
 
-// skipTo moves the end over offsets without records. An empty segment records the new end.
+// skipTo moves the end over offsets without records.
 func (l *logCopy) skipTo(offset int64) error {
+	err := l.check(l.sink.skipTo(offset))
 	l.next, l.tail.hasGap = offset, true
-	return l.roll(offset)
+	return err
 }
 
 // startAt continues at an offset below which the leader has deleted all records.
 func (l *logCopy) startAt(offset int64) error {
-	l.start = offset
+	l.start, l.next, l.tail.hasGap = offset, offset, true
 	clear(l.tail.open)
-	return l.skipTo(offset)
+	return l.check(l.sink.startAt(offset))
 }
 
 // emptyAnswers is how many empty responses in a row show that a leader has nothing before an
@@ -226,51 +153,13 @@ func (l *logCopy) passOver(end int64) (isGap bool, err error) {
 // position is a place in a copy at which it can be truncated.
 type position struct {
 	next     int64 // offset
-	segments int   // how many have records up to here
+	segments int   // how many of a backup's files have records up to here
 	last     File  // the last of those, as far as it goes
 }
 
 func (l *logCopy) position() position {
-	p := position{next: l.next, segments: len(l.files)}
-	if l.last().Size == 0 {
-		p.segments--
+	if l.segments == nil {
+		return position{next: l.next}
 	}
-	if p.segments > 0 {
-		p.last = l.files[p.segments-1]
-	}
-	return p
-}
-
-// truncate removes the batches that end after an offset of the window.
-func (l *logCopy) truncate(end int64) error {
-	p := l.tail.positionAt(end)
-	invariant.Check(p.next <= end && end <= l.next, "cut of %s at %d, outside of %d to %d",
-		l.name, end, p.next, l.next)
-	if end == l.next {
-		return nil
-	}
-	if err := l.keepSegments(p.segments); err != nil {
-		return err
-	}
-	if l.next = end; p.segments > 0 {
-		*l.last() = p.last
-		if err := l.dir.Truncate(l.path(p.last.Name), p.last.Size); err != nil {
-			return asWriteError(err)
-		}
-	}
-	if p.segments == 0 || p.next < end || p == l.tail.begin {
-		return l.roll(end) // the last batch may end earlier
-	}
-	return nil
-}
-
-// dropBefore removes the segments that end at or below the log's start.
-func (l *logCopy) dropBefore(start int64) error {
-	for len(l.files) > 1 && l.bases[1] <= start {
-		if err := l.dir.Remove(l.path(l.files[0].Name)); err != nil {
-			return asWriteError(err)
-		}
-		l.files, l.bases = l.files[1:], l.bases[1:]
-	}
-	return nil
+	return l.segments.positionAt(l.next)
 }

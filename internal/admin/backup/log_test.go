@@ -36,7 +36,7 @@ func emptyLog(t *testing.T) *logCopy {
 	t.Helper()
 	dir := osseam.BackupDir(t.TempDir())
 	t.Cleanup(dir.Close)
-	l, err := newLogCopy(dir, event.Partition{Topic: "t"}, [16]byte{1})
+	l, err := newFileCopy(dir, event.Partition{Topic: "t"}, [16]byte{1})
 	must(t, err)
 	return l
 }
@@ -57,14 +57,14 @@ func appendAll(t *testing.T, l *logCopy, end, highWatermark int64, batches ...[]
 // mustOpen has a broker open the copy, which must have the given offsets.
 func mustOpen(t *testing.T, l *logCopy, start, end int64) {
 	t.Helper()
-	for _, want := range l.files {
-		if got, err := sumFile(l.dir, l.name, want.Name); err != nil || got != want {
+	for _, want := range l.segments.files {
+		if got, err := sumFile(l.segments.dir, l.segments.name, want.Name); err != nil || got != want {
 			t.Errorf("the file is %+v, and listed as %+v: %v", got, want, err)
 		}
 	}
 	topics := []Topic{{Name: "t", Partitions: []Partition{{Start: start, End: end}}}}
-	must(t, writeCheckpoints(l.dir, topics))
-	must(t, settle(osseam.NewHost(t.Context()), []seam.Dir{l.dir}, topics))
+	must(t, writeCheckpoints(l.segments.dir, topics))
+	must(t, settle(osseam.NewHost(t.Context()), []seam.Dir{l.segments.dir}, topics))
 }
 
 // The records that replaced those in a gap may lie after the end that was asked for.
@@ -96,8 +96,8 @@ func TestALogThatBeginsWithinABatchIsCopied(t *testing.T) {
 	must(t, l.startAt(2))
 	appendAll(t, l, 5, 5, batchAt(0, 4), batchAt(4, 1))
 	mustOpen(t, l, 2, 5)
-	if len(l.files) != 1 {
-		t.Errorf("files %+v", l.files)
+	if len(l.segments.files) != 1 {
+		t.Errorf("files %+v", l.segments.files)
 	}
 }
 
@@ -107,7 +107,7 @@ func TestLogIsTruncatedToEachEndOfTheWindow(t *testing.T) {
 		must(t, l.startAt(2))
 		l.tail.openWindow(l.position())
 		appendAll(t, l, 9, 9, batchAt(0, 4), batchAt(4, 1))
-		must(t, l.roll(5))
+		must(t, l.segments.roll(5))
 		appendAll(t, l, 9, 9, batchAt(5, 4))
 		must(t, l.truncate(end))
 		mustOpen(t, l, 2, end)

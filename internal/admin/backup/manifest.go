@@ -101,7 +101,7 @@ func (p *Partition) size() (size int64) {
 
 // readManifest reads the manifest of a finished backup, and validates it.
 func readManifest(dir seam.Dir) (*Manifest, error) {
-	switch names, err := ownNames(dir); {
+	switch names, err := seam.OwnNames(dir); {
 	case err != nil:
 		return nil, err
 	case slices.Contains(names, unfinishedFile):
@@ -109,7 +109,7 @@ func readManifest(dir seam.Dir) (*Manifest, error) {
 	case !slices.Contains(names, manifestFile):
 		return nil, fmt.Errorf("%s is not a backup: it has no %s", dir.Path(), manifestFile)
 	}
-	text, err := readFile(dir, manifestFile)
+	text, err := seam.ReadFile(dir, manifestFile)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func (m *Manifest) write(dir seam.Dir) error {
 	if err != nil {
 		return err
 	}
-	return writeDurably(dir, manifestFile, append(text, '\n'))
+	return seam.WriteDurably(dir, manifestFile, append(text, '\n'))
 }
 
 // checkpoint is the content of one of Kafka's offset checkpoints.
@@ -156,7 +156,7 @@ func checkpoint(topics []Topic, offset func(*Partition) int64) []byte {
 func writeCheckpoints(dir seam.Dir, topics []Topic) error {
 	start, end := func(p *Partition) int64 { return p.Start }, func(p *Partition) int64 { return p.End }
 	return errors.Join(
-		writeDurably(dir, "log-start-offset-checkpoint", checkpoint(topics, start)),
-		writeDurably(dir, "recovery-point-offset-checkpoint", checkpoint(topics, end)),
-		writeDurably(dir, "replication-offset-checkpoint", checkpoint(topics, end)))
+		seam.WriteDurably(dir, "log-start-offset-checkpoint", checkpoint(topics, start)),
+		seam.WriteDurably(dir, "recovery-point-offset-checkpoint", checkpoint(topics, end)),
+		seam.WriteDurably(dir, "replication-offset-checkpoint", checkpoint(topics, end)))
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/internal/admin/seam"
 )
 
 const (
@@ -14,10 +15,16 @@ const (
 	momentPatience = 2 * time.Minute
 	leastWindows   = 10
 	mostRounds     = 320 // of a window
+	// mostInWindow bounds the batches whose headers are in memory, about 150 bytes for each.
+	mostInWindow = 1 << 20
 )
 
 // errAgain is wrapped by the reason why a window cannot yield a consistent cut.
 var errAgain = errors.New("no consistent cut")
+
+// errFullWindow ends a window at once. The next one begins where the copies are by then.
+var errFullWindow = seam.AsPermanent(fmt.Errorf(
+	"%w: more than %d batches arrived during the search", errAgain, mostInWindow))
 
 // copyMoment brings all copies to ends that are consistent with each other.
 func (b *backup) copyMoment() error {
@@ -46,26 +53,36 @@ func (b *backup) copyWindow() error {
 	if err != nil {
 		return err
 	}
+	c, err := b.findCut(w)
+	if err != nil {
+		return err
+	}
+	return b.apply(w, c)
+}
+
+// findCut extends a window until it has a cut.
+func (b *backup) findCut(w *window) (*cut, error) {
 	for rounds := roundsBefore + roundsAfter; rounds <= mostRounds; rounds *= 2 {
 		if err := b.extend(w, rounds); err != nil {
-			return err
+			return nil, err
 		}
 		s := newSearch(b.logs, w.rounds)
 		if err := checkGaps(s); err != nil {
-			return err
+			return nil, err
 		}
 		if c := s.find(); c != nil {
-			return b.apply(w, c)
+			return c, nil
 		}
 	}
-	return fmt.Errorf("%w: the transaction markers do not match %s", errAgain, config.TransactionState)
+	return nil, fmt.Errorf("%w: the transaction markers do not match %s", errAgain,
+		config.TransactionState)
 }
 
-func (b *backup) openWindow() (w *window, err error) {
+func (b *backup) openWindow() (*window, error) {
 	if err := b.follow(); err != nil {
 		return nil, err
 	}
-	w = &window{view: b.cluster.view}
+	v := b.cluster.view
 	if err := b.describeConfigs(); err != nil {
 		return nil, err
 	}
@@ -75,13 +92,21 @@ func (b *backup) openWindow() (w *window, err error) {
 	if err := b.catchUp(); err != nil {
 		return nil, err
 	}
+	b.taken = b.o.Host.Now()
+	return b.beginWindow(v, earliest)
+}
+
+// beginWindow opens a window at the ends of the copies, which are those of the topics of a view.
+// The timestamp selects the log start offsets.
+func (b *backup) beginWindow(v *view, timestamp int64) (w *window, err error) {
+	w = &window{view: v}
+	b.inWindow.Store(0)
 	for _, l := range b.logs {
 		l.tail.openWindow(l.position())
 	}
 	// The log start offsets come before the cut. The share coordinator deletes a snapshot once it
 	// has written a newer one, which may lie after the cut.
-	b.taken = b.o.Host.Now()
-	w.starts, err = b.cluster.sample(b.logs, earliest)
+	w.starts, err = b.cluster.sample(b.logs, timestamp)
 	return w, err
 }
 
@@ -167,13 +192,17 @@ func checkGaps(s *search) error {
 	return nil
 }
 
+// progress is the end of a log with the progress of consumers: one round before the records. It is
+// then never ahead of the records that the consumers read, nor of those that they produced before
+// they committed.
+func (w *window) progress(l *logCopy, c *cut) int64 {
+	return w.rounds[c.round-2][l.partition].at // w.rounds begins with round 1
+}
+
 // apply truncates the copies to a cut.
-//
-// The progress of consumers ends one round before the records. It is then never ahead of the
-// records that the consumers read, nor of those that they produced before they committed.
 func (b *backup) apply(w *window, c *cut) error {
 	for _, l := range b.logs {
-		progress := w.rounds[c.round-2][l.partition].at // w.rounds begins with round 1
+		progress := w.progress(l, c)
 		var err error
 		switch end, isCut := c.ends[l]; {
 		case l.partition.Topic == config.ConsumerOffsets:
@@ -198,16 +227,14 @@ func (b *backup) apply(w *window, c *cut) error {
 // progress, and appends the transactional batches from there to the cut. The batches between them
 // become gaps, as compaction leaves them.
 func (l *logCopy) truncateOffsets(progress, cut int64) error {
-	batches := l.tail.batches
+	batches := l.tail.contentWithin(progress, cut)
 	if err := l.truncate(progress); err != nil {
 		return err
 	}
 	l.tail.isOpen = false
 	for _, b := range batches {
-		if b.content != nil && b.BaseOffset >= progress && b.BaseOffset < cut {
-			if err := l.take(b.content); err != nil {
-				return err
-			}
+		if err := l.take(b); err != nil {
+			return err
 		}
 	}
 	return l.flush()

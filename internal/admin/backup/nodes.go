@@ -15,6 +15,7 @@ type nodes struct {
 	brokers []int32
 	same    bool               // the brokers are those that the backup was made of
 	dirs    map[int32][16]byte // the log directory that a broker's replicas are in
+	absent  []int32            // brokers whose replicas lack records
 }
 
 // newNodes takes the directories' ids that are given, and makes the others up.
@@ -69,8 +70,13 @@ func (n *nodes) records(topics []Topic, version metadata.Version) (records []met
 				PartitionID: p.Index, TopicID: id, Replicas: n.replicas(i, &p), RemovingReplicas: []int32{}, AddingReplicas: []int32{},
 				Leader: metadata.NoLeader, LeaderEpoch: p.LeaderEpoch + 1, LeaderRecoveryState: metadata.Recovered,
 			}
-			if r.Isr = r.Replicas; version >= metadata.VersionELR {
-				r.Isr, r.EligibleLeaderReplicas = []int32{}, slices.Sorted(slices.Values(r.Replicas))
+			r.Isr = slices.DeleteFunc(slices.Clone(r.Replicas), func(broker int32) bool {
+				return slices.Contains(n.absent, broker)
+			})
+			if version >= metadata.VersionELR {
+				// Without a last leader, a single replica that crashes in its first start never leads.
+				r.LastKnownElr = r.Isr[:min(len(r.Isr), 1)]
+				r.Isr, r.EligibleLeaderReplicas = []int32{}, slices.Sorted(slices.Values(r.Isr))
 			}
 			for _, broker := range r.Replicas {
 				r.Directories = append(r.Directories, n.dirs[broker])

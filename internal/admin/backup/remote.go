@@ -44,7 +44,7 @@ func (c *cluster) checkLocal(lead leadership, at int64, reason error) error {
 		return err
 	}
 	return fmt.Errorf("offsets %d to %d are %w, and broker %d does not return them (%w). Check "+
-		"that broker's log, or pass --skip-remote to back up only the local records",
+		"that broker's log, or pass --skip-remote to copy only the local records",
 		at, local-1, errRemote, lead.broker, reason)
 }
 
@@ -60,14 +60,17 @@ func (c *cluster) explain(lead leadership, at int64, failure error) error {
 	return failure
 }
 
-// skipRemote continues at the leader's local start offset.
+// skipRemote continues at the leader's local start offset, if the options say so.
 func (b *backup) skipRemote(l *logCopy, lead leadership) error {
+	if !b.o.SkipRemote || !l.isTiered {
+		return nil
+	}
 	local, err := b.cluster.localStart(lead)
 	if err != nil || local <= l.next {
 		return err
 	}
 	l.skipsRemote = true
-	return l.startAt(local)
+	return b.to.continueAt(l, lead, local)
 }
 
 // skippedNotes names the topics that lack their remote records.

@@ -40,7 +40,7 @@ func (f *tieredLeader) Request(_ int32, req kmsg.Request) (kmsg.Response, error)
 		} else {
 			f.sent, p.RecordBatches = f.sent+1, batchAt(at/10*10, 10)
 		}
-		t := kmsg.FetchResponseTopic{Partitions: []kmsg.FetchResponseTopicPartition{p}}
+		t := kmsg.FetchResponseTopic{Topic: "t", Partitions: []kmsg.FetchResponseTopicPartition{p}}
 		return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{t}}, nil
 	case *kmsg.ListOffsetsRequest:
 		offsets := map[int64]int64{earliest: 0, earliestLocal: 20, latest: 30}
@@ -61,9 +61,8 @@ func (f *tieredLeader) Request(_ int32, req kmsg.Request) (kmsg.Response, error)
 func (f *tieredLeader) backUpTo(l *logCopy, end int64, skipRemote bool) error {
 	p := kmsg.MetadataResponseTopicPartition{Leader: 1, LeaderEpoch: f.epoch}
 	t := &sourceTopic{id: l.topicID, partitions: []kmsg.MetadataResponseTopicPartition{p}}
-	c := &cluster{client: f, host: f, retrying: func(error) {}}
-	c.view = &view{topics: map[string]*sourceTopic{"t": t}}
-	b := &backup{o: Options{Host: f, SkipRemote: skipRemote}, cluster: c, logs: []*logCopy{l}}
+	b := newBackup(Options{Host: f, Client: f, SkipRemote: skipRemote}, retryFor)
+	b.cluster.view, b.logs = &view{topics: map[string]*sourceTopic{"t": t}}, []*logCopy{l}
 	l.isTiered = true
 	return b.copyTo(sample{l.partition: {end, f.epoch}})
 }

@@ -37,7 +37,7 @@ func (b *backup) addRemoteSize() error {
 // readListing reads a partition of the metadata topic up to its end, or to the first failure.
 func (c *cluster) readListing(lead leadership, listed *listing.Listing) {
 	for at, end := int64(0), int64(1); at >= 0 && at < end; {
-		got, err := c.fetch(lead, at)
+		got, err := c.fetch(lead, at, fetchBytes)
 		if got == nil || err != nil {
 			return
 		}

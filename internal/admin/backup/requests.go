@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -19,7 +20,8 @@ const (
 	consumerID = -1 // a consumer's replica id
 
 	earliestLocal = -4
-	remoteWaitMs  = 500 // how long a leader may wait for the remote store
+	lastStable    = math.MinInt64 // stands for latest with read_committed
+	remoteWaitMs  = 500           // how long a leader may wait for the remote store
 )
 
 // leadership is the leader of a partition in one epoch. All requests name the epoch, so a
@@ -33,6 +35,8 @@ type leadership struct {
 
 // errGone is of a partition whose topic was deleted.
 var errGone = errors.New("the topic was deleted")
+
+var errThrottled = errors.New("the broker throttles this client")
 
 // leader returns the leader of a log according to the view.
 func (c *cluster) leader(l *logCopy) (leadership, error) {
@@ -88,6 +92,9 @@ func (c *cluster) sample(logs []*logCopy, timestamp int64) (sample, error) {
 func (c *cluster) listOffsets(led []leadership, timestamp int64) (sample, error) {
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.ReplicaID = consumerID
+	if timestamp == lastStable {
+		timestamp, req.IsolationLevel = latest, 1
+	}
 	epochs := map[event.Partition]int32{}
 	for _, lead := range led {
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != lead.partition.Topic {
@@ -121,24 +128,15 @@ func (c *cluster) listOffsets(led []leadership, timestamp int64) (sample, error)
 
 // fetch reads batches from an offset on, including those of open transactions. The last batch may
 // be incomplete. The result is nil if the broker throttles the client.
-func (c *cluster) fetch(lead leadership, from int64) (*kmsg.FetchResponseTopicPartition, error) {
-	part := kmsg.NewFetchRequestTopicPartition()
-	part.Partition, part.CurrentLeaderEpoch = lead.partition.Index, lead.epoch
-	part.FetchOffset, part.PartitionMaxBytes = from, fetchBytes
-	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic, topic.TopicID = lead.partition.Topic, lead.topicID
-	topic.Partitions = append(topic.Partitions, part)
-	req := kmsg.NewPtrFetchRequest()
-	req.ReplicaID, req.MaxWaitMillis, req.MinBytes = consumerID, 0, 0
+func (c *cluster) fetch(lead leadership, from int64, maxBytes int32) (
+	*kmsg.FetchResponseTopicPartition, error,
+) {
+	req := newFetch(maxBytes)
+	addToFetch(req, lead, from)
 	if lead.isTiered {
 		req.MaxWaitMillis, req.MinBytes = remoteWaitMs, 1
 	}
-	req.MaxBytes, req.SessionEpoch = fetchBytes, -1
-	req.Topics = append(req.Topics, topic)
-	resp, err := request[*kmsg.FetchResponse](c, lead.broker, req)
-	if err == nil {
-		err = kerr.ErrorForCode(resp.ErrorCode)
-	}
+	resp, err := c.sendFetch(lead.broker, req)
 	if err != nil || len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return nil, err
 	}
@@ -146,9 +144,43 @@ func (c *cluster) fetch(lead leadership, from int64) (*kmsg.FetchResponseTopicPa
 	return p, kerr.ErrorForCode(p.ErrorCode)
 }
 
+// newFetch returns a request that does not wait for records.
+func newFetch(maxBytes int32) *kmsg.FetchRequest {
+	req := kmsg.NewPtrFetchRequest()
+	req.ReplicaID, req.MaxWaitMillis, req.MinBytes = consumerID, 0, 0
+	req.MaxBytes, req.SessionEpoch = maxBytes, -1
+	return req
+}
+
+func addToFetch(req *kmsg.FetchRequest, lead leadership, from int64) {
+	if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != lead.partition.Topic {
+		topic := kmsg.NewFetchRequestTopic()
+		topic.Topic, topic.TopicID = lead.partition.Topic, lead.topicID
+		req.Topics = append(req.Topics, topic)
+	}
+	topic, part := &req.Topics[len(req.Topics)-1], kmsg.NewFetchRequestTopicPartition()
+	part.Partition, part.CurrentLeaderEpoch = lead.partition.Index, lead.epoch
+	part.FetchOffset, part.PartitionMaxBytes = from, req.MaxBytes
+	topic.Partitions = append(topic.Partitions, part)
+}
+
+func (c *cluster) sendFetch(broker int32, req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
+	resp, err := request[*kmsg.FetchResponse](c, broker, req)
+	if err != nil {
+		return nil, err
+	}
+	return resp, kerr.ErrorForCode(resp.ErrorCode)
+}
+
 // hasPrefix reports whether the leader's log has records of an epoch up to an end. By the log
 // matching property it then has everything before them, too (KIP-101, KIP-320).
 func (c *cluster) hasPrefix(lead leadership, epoch int32, end int64) (bool, error) {
+	found, err := c.endOfEpoch(lead, epoch)
+	return found.epoch == epoch && found.at >= end, err
+}
+
+// endOfEpoch returns the leader's last epoch that is not above the given one, and where it ends.
+func (c *cluster) endOfEpoch(lead leadership, epoch int32) (offset, error) {
 	part := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
 	part.Partition, part.CurrentLeaderEpoch = lead.partition.Index, lead.epoch
 	part.LeaderEpoch = epoch
@@ -158,27 +190,27 @@ func (c *cluster) hasPrefix(lead leadership, epoch int32, end int64) (bool, erro
 	req.ReplicaID, req.Topics = consumerID, append(req.Topics, topic)
 	resp, err := request[*kmsg.OffsetForLeaderEpochResponse](c, lead.broker, req)
 	if err != nil {
-		return false, err
+		return offset{}, err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return false, errors.New("the OffsetForLeaderEpoch response lacks the partition")
+		return offset{}, errors.New("the OffsetForLeaderEpoch response lacks the partition")
 	}
 	p := &resp.Topics[0].Partitions[0]
-	return p.LeaderEpoch == epoch && p.EndOffset >= end, kerr.ErrorForCode(p.ErrorCode)
+	return offset{p.EndOffset, p.LeaderEpoch}, kerr.ErrorForCode(p.ErrorCode)
 }
 
 // hasBatchAt reports whether the leader's log has a batch at an offset. Without one, hasPrefix
 // proves nothing: a leader extends an epoch over the records that compaction or retention removed
 // after it, although they may be those of a later epoch.
 func (c *cluster) hasBatchAt(lead leadership, at int64) (bool, error) {
-	got, err := c.fetch(lead, at)
+	got, err := c.fetch(lead, at, 1) // the first batch is always whole
 	switch {
 	case errors.Is(err, kerr.OffsetOutOfRange):
 		return false, nil
 	case err != nil:
 		return false, c.explain(lead, at, err)
 	case got == nil:
-		return false, errors.New("the broker throttles the backup")
+		return false, errThrottled
 	case len(got.RecordBatches) == 0 && got.HighWatermark <= at:
 		return false, errors.New("the new leader's high watermark has not caught up yet")
 	case len(got.RecordBatches) == 0:

@@ -44,6 +44,7 @@ type RestoreOptions struct {
 type restore struct {
 	o       RestoreOptions
 	from    *Manifest
+	origin  string // names from in messages
 	nodes   *nodes
 	own     []Topic // the partitions that this node has
 	written int64
@@ -66,7 +67,7 @@ func Restore(o RestoreOptions) (*Manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &restore{o: o, from: m}
+	r := &restore{o: o, from: m, origin: "backup"}
 	if records, err = r.restoreTiering(records); err != nil {
 		return nil, err
 	}
@@ -123,12 +124,12 @@ func (r *restore) seal() []byte {
 // marker looks like one that a node has used.
 func (r *restore) leftSealed() (marked []seam.Dir) {
 	for _, dir := range r.o.LogDirs {
-		marker, err := readFile(dir, RestoringFile)
+		marker, err := seam.ReadFile(dir, RestoringFile)
 		if err == nil && bytes.HasSuffix(marker, r.seal()) {
 			marked = append(marked, dir)
 			continue
 		}
-		_, unformatted := readFile(dir, storage.MetaPropertiesFile)
+		_, unformatted := seam.ReadFile(dir, storage.MetaPropertiesFile)
 		if !errors.Is(err, fs.ErrNotExist) || unformatted != nil {
 			return nil
 		}
@@ -140,13 +141,17 @@ func (r *restore) leftSealed() (marked []seam.Dir) {
 }
 
 func (r *restore) format(records []metadata.Record) error {
+	return format(r.o.Host, r.o.LogDirs, r.o.Config, r.formatting(records))
+}
+
+func (r *restore) formatting(records []metadata.Record) core.Formatting {
 	f := r.o.Formatting
 	f.ClusterID = r.from.Cluster
 	f.Metadata = slices.Concat(records, r.o.Users, r.nodes.records(r.from.Topics, versionOf(records)))
 	if dir, ok := r.nodes.dirs[r.o.Config.NodeID]; ok {
 		f.DirectoryID = dir
 	}
-	return format(r.o.Host, r.o.LogDirs, r.o.Config, f)
+	return f
 }
 
 // warnings returns what the operator must check before starting the node.
@@ -240,7 +245,7 @@ func (r *restore) plan() error {
 // claim makes sure that the log directories are there and empty, or were left by a restore that was not finished.
 func (r *restore) claim() error {
 	for _, dir := range r.o.LogDirs {
-		names, err := ownNames(dir)
+		names, err := seam.OwnNames(dir)
 		if err != nil {
 			return err
 		}
@@ -284,7 +289,8 @@ func (r *restore) copyLogs() error {
 	for i, dir := range dirs {
 		err := writeCheckpoints(dir, inDir[i])
 		if err == nil { // the logs were closed when the backup was made, and have not changed: copyFile has made sure
-			err = writeDurably(dir, ".kafka_cleanshutdown", fmt.Appendf(nil, `{"version":0,"brokerEpoch":%d}`, cleanEpoch))
+			clean := fmt.Appendf(nil, `{"version":0,"brokerEpoch":%d}`, cleanEpoch)
+			err = seam.WriteDurably(dir, ".kafka_cleanshutdown", clean)
 		}
 		if err != nil {
 			return err

@@ -159,6 +159,27 @@ func (t *tail) roundUp(end int64) int64 {
 	return end
 }
 
+// contentWithin returns the transactional batches of __consumer_offsets between two offsets.
+func (t *tail) contentWithin(from, to int64) (batches []record.Batch) {
+	for _, b := range t.batches {
+		if b.content != nil && b.BaseOffset >= from && b.BaseOffset < to {
+			batches = append(batches, b.content)
+		}
+	}
+	return batches
+}
+
+// openAt returns the runs that are open at an offset of the window, by producer id.
+func (t *tail) openAt(end int64) map[int64]run {
+	open := maps.Clone(t.openAtBegin)
+	for i := range t.batches {
+		if b := &t.batches[i]; b.IsTransactional() && b.BaseOffset < end {
+			extendRun(open, b)
+		}
+	}
+	return open
+}
+
 // runs returns, by producer id and in log order, the runs whose marker lies between two offsets
 // and those that are open at the second offset.
 func (t *tail) runs(from, to int64) map[int64][]run {

@@ -33,10 +33,10 @@ func (r *restore) restoreTiering(records []metadata.Record) ([]metadata.Record, 
 		}
 	}
 	if r.wasTiered != nil && !r.o.WithoutTiering && r.o.Config.Broker && !r.o.Config.TieredEnabled() {
-		return nil, fmt.Errorf("the backup has tiered topics (%s), and this node has %s=false. "+
+		return nil, fmt.Errorf("the %s has tiered topics (%s), and this node has %s=false. "+
 			"Set that key to true and configure a store with rsm.config.*, or pass "+
 			"--without-tiering on every node to keep all records on disk",
-			listTopics(r.wasTiered), config.KeyTieredStorage)
+			r.origin, listTopics(r.wasTiered), config.KeyTieredStorage)
 	}
 	return records, nil
 }

@@ -28,6 +28,8 @@ func (c *Client) Request(broker int32, req kmsg.Request) (resp kmsg.Response, er
 	}
 	if err != nil && isHopeless(err) {
 		err = seam.AsPermanent(err)
+	} else if err != nil {
+		c.client.ForceMetadataRefresh() // the broker may have a new address
 	}
 	return resp, err
 }

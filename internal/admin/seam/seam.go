@@ -1,6 +1,6 @@
-// Package seam is the I/O interface of backup, restore and rebalance: requests, files and time.
-// Package osseam implements it for lockstepd, sim/internal/simseam for the simulator. All calls
-// block.
+// Package seam is the I/O interface of backup, restore, standby and rebalance: requests, files and
+// time. Package osseam implements it for lockstepd, sim/internal/simseam for the simulator. All
+// calls block.
 package seam
 
 import (
@@ -53,9 +53,31 @@ type Host interface {
 	// Parallel runs job(0) to job(n-1), at most atOnce at a time, and waits for all of them.
 	// Jobs must not write to shared state.
 	Parallel(n, atOnce int, job func(i int))
-	// RunCore runs code of the core on a loop until it calls done. The directories are the disks
-	// of the environment, and the first is that of the metadata log.
-	RunCore(dirs []Dir, f func(e *env.Env, done func(error))) error
+	// StartCore starts a loop for code of the core. The directories are the disks of its
+	// environment, and the first is that of the metadata log. The error is ErrInUse if another
+	// process has one of them.
+	StartCore(dirs []Dir) (Core, error)
+}
+
+// ErrInUse is wrapped by the error for a directory that another process has locked.
+var ErrInUse = errors.New("in use by another process")
+
+// Core is a loop that runs code of the core.
+type Core interface {
+	// Run calls f on the loop, and waits until f calls done. Jobs of Parallel may call it.
+	Run(f func(e *env.Env, done func(error))) error
+	// Close stops the loop, and releases the directories.
+	Close()
+}
+
+// RunCore runs f on a loop of its own.
+func RunCore(h Host, dirs []Dir, f func(e *env.Env, done func(error))) error {
+	c, err := h.StartCore(dirs)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return c.Run(f)
 }
 
 // Dir is a directory tree. Names are slash-separated and relative; "." is the directory itself.
@@ -81,7 +103,7 @@ type Dir interface {
 	SyncDir(name string) error
 	// Free returns how many more bytes fit.
 	Free() (int64, error)
-	// Protect makes all files, including those that RunCore wrote, readable by the owner only.
+	// Protect makes all files, including those that a Core wrote, readable by the owner only.
 	Protect() error
 }
 

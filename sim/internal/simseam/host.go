@@ -1,8 +1,10 @@
-// Package simseam runs backup, restore and rebalance in the simulator. Their blocking code runs in
-// coroutines that the events of a virtual node resume, one at a time, so a seed decides the run.
+// Package simseam runs backup, restore, standby and rebalance in the simulator. Their blocking code
+// runs in coroutines that the events of a virtual node resume, one at a time, so a seed decides the
+// run.
 package simseam
 
 import (
+	"errors"
 	"iter"
 	"math/rand/v2"
 	"slices"
@@ -20,6 +22,8 @@ type Host struct {
 	loop    *virtual.Node
 	tasks   []*task // that have not ended
 	current *task   // nil between the turns of tasks
+
+	isInterrupted bool
 }
 
 // task is a coroutine.
@@ -94,9 +98,17 @@ func (h *Host) Now() time.Time { return time.UnixMilli(h.loop.UnixMilli()) }
 
 // Sleep implements seam.Host.
 func (h *Host) Sleep(d time.Duration) error {
-	h.Await(func(done func()) { h.loop.After(d, done) })
+	if h.Await(func(done func()) { h.loop.After(d, done) }); h.isInterrupted {
+		return seam.AsPermanent(errors.New("interrupted"))
+	}
 	return nil
 }
+
+// Interrupt makes Sleep fail from now on, as a signal does.
+func (h *Host) Interrupt() { h.isInterrupted = true }
+
+// IsInterrupted reports whether Interrupt was called.
+func (h *Host) IsInterrupted() bool { return h.isInterrupted }
 
 // Parallel implements seam.Host.
 func (h *Host) Parallel(n, atOnce int, job func(i int)) {
@@ -119,8 +131,14 @@ func (h *Host) Parallel(n, atOnce int, job func(i int)) {
 	})
 }
 
-// RunCore implements seam.Host. The directories must be of this package.
-func (h *Host) RunCore(dirs []seam.Dir, f func(e *env.Env, done func(error))) error {
+// core implements seam.Core on the host's node.
+type core struct {
+	host *Host
+	env  *env.Env
+}
+
+// StartCore implements seam.Host. The directories must be of this package.
+func (h *Host) StartCore(dirs []seam.Dir) (seam.Core, error) {
 	e := &env.Env{Loop: h.loop, Event: event.Discard}
 	e.Rand = func(purpose string) *rand.Rand {
 		return virtual.Rand(h.loop.World().Seed()+uint64(h.loop.ID()), "backup/"+purpose)
@@ -129,7 +147,15 @@ func (h *Host) RunCore(dirs []seam.Dir, f func(e *env.Env, done func(error))) er
 		e.Disks = append(e.Disks, dir.(*Dir).disk)
 	}
 	e.Disk = e.Disks[0]
-	return h.await(func(done func(error)) {
-		h.loop.After(0, func() { f(e, done) })
+	return &core{h, e}, nil
+}
+
+// Run implements seam.Core.
+func (c *core) Run(f func(e *env.Env, done func(error))) error {
+	return c.host.await(func(done func(error)) {
+		c.host.loop.After(0, func() { f(c.env, done) })
 	})
 }
+
+// Close implements seam.Core. Timers of the core end only with the node's process.
+func (*core) Close() {}
