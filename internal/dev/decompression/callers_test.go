@@ -38,6 +38,7 @@ var callers = map[string]string{
 	"core/raft/snapshot.go Each":                    notByClients,
 	"internal/admin/backup/tail.go Each":            notByClients,
 	"internal/admin/backup/txnlog.go Each":          notByClients,
+	"internal/admin/standby/evict.go Each":          notByClients,
 	"internal/kafka/listing/listing.go Each":        notByClients,
 
 	"core/storage/audit.go Skim": notInDaemon,
