@@ -50,6 +50,9 @@ func checkDisk(dir string, seen map[string]bool) (warnings []string, err error) 
 	if daemon.IsUnfinishedRestore(dir) {
 		return nil, fmt.Errorf("log directory %s: %w", dir, daemon.ErrUnfinished)
 	}
+	if daemon.IsStandby(dir) {
+		return nil, fmt.Errorf("log directory %s: %w", dir, daemon.ErrStandby)
+	}
 	d, err := inspectDisk(existing(dir))
 	if err == nil {
 		err = checkAccess(dir)

@@ -30,6 +30,7 @@ Arguments override the environment.
   CLUSTER_ID                the cluster id of new log directories
   STORAGE_FORMAT_ARGS       arguments of lockstepd format
   RECOVER_ARGS              arguments of a lockstepd recover that runs before the node starts
+  STANDBY_ARGS              arguments of a lockstepd standby follow; the node starts when promoted
   LOG_FORMAT                json (default) or text
 
 Variables override /mnt/shared/config/server.properties. Without process.roles and listeners the
@@ -61,6 +62,9 @@ func runContainer(args []string, stdout, stderr io.Writer) int {
 	if err != nil {
 		log.Fatal(err)
 		return exitUsage
+	}
+	if code, isOver := followInContainer(&node, variables[standbyVariable], log); isOver {
+		return code
 	}
 	err = prepareDirectories(node, variables["STORAGE_FORMAT_ARGS"], stderr)
 	if err == nil {

@@ -29,6 +29,7 @@ Usage: lockstepd [flags]
        lockstepd recover -c FILE
        lockstepd backup --bootstrap-server HOST:PORT --out DIR
        lockstepd restore DIR [--config FILE]
+       lockstepd standby follow|status|promote|resume [--config FILE]
        lockstepd rebalance --bootstrap-server HOST:PORT [--execute]
        lockstepd decommission ID --bootstrap-server HOST:PORT [--execute]
        lockstepd reload -c FILE PID

@@ -30,18 +30,7 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 	flags.StringVarP(&o.node.config, "config", "c", "", "the node's server.properties `file`; default: a single node in ./lockstep-data, as lockstepd runs it without a file")
 	flags.StringArrayVar(&o.node.set, "set", nil, "override one key: `key=value`; may be repeated")
 	flags.Int32SliceVar(&o.brokers, "brokers", nil, "`ids` of all brokers of the restored cluster; default: those of the backup, or the single node")
-	flags.BoolVarP(&o.voters.standalone, "standalone", "s", false, "as for format: this "+
-		"controller is the only initial voter")
-	flags.StringVarP(&o.voters.initial, "initial-controllers", "I", "", "as for format: the "+
-		"initial voters, `id@host:port:directory,...`")
-	flags.BoolVarP(&o.voters.noneInitial, "no-initial-controllers", "N", false, "as for format: discover "+
-		"the voters through controller.quorum.bootstrap.servers")
-	flags.StringArrayVarP(&o.voters.scram, "add-scram", "S", nil, "as for format: a SCRAM user "+
-		"in addition to those of the backup, "+
-		"`'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'`; may be repeated. Pass it on all "+
-		"controllers")
-	flags.BoolVar(&o.withoutTiering, "without-tiering", false, "restore tiered topics as ordinary "+
-		"topics, which keep all their records on disk. Pass it on all nodes")
+	o.addClusterFlags(flags, "backup")
 	flags.BoolVar(&o.json, "json", false, "print what was restored as JSON")
 	flags.Usage = func() {
 		terminal.Help(stdout, "Restore a node's log directories from a backup. In a cluster, "+
@@ -72,6 +61,22 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "lockstepd: warning: %s\n", warning)
 	}
 	return tellBackup(m, o.json, "restored", fmt.Sprintf("for node %d in %s", r.Config.NodeID, r.Config.LogDir), stdout, stderr)
+}
+
+// addClusterFlags adds the flags for a new cluster that is made of a backup or a source.
+func (o *restoreOptions) addClusterFlags(flags *pflag.FlagSet, origin string) {
+	flags.BoolVarP(&o.voters.standalone, "standalone", "s", false, "as for format: this "+
+		"controller is the only initial voter")
+	flags.StringVarP(&o.voters.initial, "initial-controllers", "I", "", "as for format: the "+
+		"initial voters, `id@host:port:directory,...`")
+	flags.BoolVarP(&o.voters.noneInitial, "no-initial-controllers", "N", false, "as for format: "+
+		"discover the voters through controller.quorum.bootstrap.servers")
+	flags.StringArrayVarP(&o.voters.scram, "add-scram", "S", nil, "as for format: a SCRAM user "+
+		"in addition to those of the "+origin+", "+
+		"`'SCRAM-SHA-256=[name=NAME,password=PASSWORD]'`; may be repeated. Pass it on all "+
+		"controllers")
+	flags.BoolVar(&o.withoutTiering, "without-tiering", false, "restore tiered topics as ordinary "+
+		"topics, which keep all their records on disk. Pass it on all nodes")
 }
 
 // spaceLine prints the size of a restore with tiered topics, which exceeds that of the old disks.
@@ -113,7 +118,12 @@ func (o *restoreOptions) read(stderr io.Writer) (r backup.RestoreOptions, err er
 	if err != nil {
 		return r, err
 	}
-	cfg := configs[0]
+	return o.optionsFor(configs[0], stderr)
+}
+
+func (o *restoreOptions) optionsFor(cfg *config.Config, stderr io.Writer) (
+	r backup.RestoreOptions, err error,
+) {
 	r = backup.RestoreOptions{Config: cfg, Brokers: o.brokers, WithoutTiering: o.withoutTiering}
 	if r.Brokers == nil && isAlone(cfg) {
 		r.Brokers = []int32{cfg.NodeID}
