@@ -91,6 +91,7 @@ const (
 	GrowQuorum         = schedule.GrowQuorum
 	LostPartitionLog   = schedule.LostPartitionLog
 	Restore            = schedule.Restore
+	Standby            = schedule.Standby
 	Resize             = schedule.Resize
 	RejectingFirewall  = schedule.RejectingFirewall
 	ResettingProxy     = schedule.ResettingProxy

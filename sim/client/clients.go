@@ -141,7 +141,7 @@ func New(s Setting) *Clients {
 // Start has the clients begin their work.
 func (a *Clients) Start() {
 	for _, p := range a.Producers {
-		p.Loop.After(0, p.start)
+		p.Loop.After(0, p.Start)
 	}
 	for _, c := range a.Consumers {
 		c.Loop.After(0, c.start)
@@ -184,7 +184,7 @@ func (a *Clients) Stop() {
 		a.Admin.Loop.After(0, func() { a.Admin.limitProducers(false, func() {}) })
 	}
 	for _, p := range a.Producers {
-		p.stop()
+		p.Stop()
 	}
 	for _, m := range a.members {
 		m.stop()

@@ -2,7 +2,6 @@ package client
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -165,8 +164,7 @@ func (g *scratchGroup) partition() event.Partition { return g.client.topics[0].p
 // the checker of backups would take for a lost record: then it is 0.
 func (g *scratchGroup) nextOffset() int64 {
 	g.commits++
-	restores := func(f schedule.Fault) bool { return f.Kind == schedule.Restore }
-	if slices.ContainsFunc(g.client.all.schedule.Faults, restores) {
+	if schedule.CopiesCluster(g.client.all.schedule.Faults) {
 		return 0
 	}
 	return g.commits

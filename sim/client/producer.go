@@ -124,15 +124,15 @@ func (c *Client) produceRequest(part *partition) *kmsg.ProduceRequest {
 	return req
 }
 
-// start begins to produce.
-func (p *Producer) start() {
+// Start begins to produce. It must run on the producer's loop.
+func (p *Producer) Start() {
 	p.active = true
 	p.refresh()
 	p.next = p.Loop.AfterFunc(p.interval(), p.produce)
 }
 
-// stop makes nothing new; what is under way is still sent until it is acknowledged.
-func (p *Producer) stop() { p.active = false }
+// Stop makes nothing new; what is under way is still sent until it is acknowledged.
+func (p *Producer) Stop() { p.active = false }
 
 // interval draws the time to the next produce: its mean is the option's.
 func (p *Producer) interval() time.Duration {

@@ -71,12 +71,14 @@ type Cluster struct {
 	objectStore config.ObjectStore // the brokers' settings of Bucket
 	auditFetch  FetchAudit
 	rulesOf     func(node int32) rules.Rules // nil: the built-in rules
+	geography   schedule.ClusterOptions      // the schedule's, with the hosts of Place
 }
 
 // New makes the nodes that a schedule names; none runs yet.
 func New(s Setting) (*Cluster, error) {
 	o := &s.Schedule.Options.Cluster
 	c := &Cluster{sites: s.Sites, World: s.World, schedule: s.Schedule, observer: s.Observer}
+	c.geography = *o
 	harms := harm.New(s.World.Now)
 	harms.OnLoss = func(node int32, lost harm.Loss) { c.ByID(node).Lost = Loss(lost) }
 	c.harmKeeper = harm.Keep(harms)
@@ -87,7 +89,7 @@ func New(s Setting) (*Cluster, error) {
 		MinDelay:    min(50*time.Microsecond, o.MaxLinkDelay),
 		MaxDelay:    o.MaxLinkDelay,
 		DialTimeout: o.DialTimeout,
-		Distance:    o.DelayBetween,
+		Distance:    c.geography.DelayBetween,
 		Tap:         s.Tap,
 
 		RetransmitTimeout: o.Retransmit,
@@ -109,6 +111,12 @@ func New(s Setting) (*Cluster, error) {
 		}
 	}
 	return c, nil
+}
+
+// Place puts a host into a rack, which decides its distances. It must not have used the network.
+func (c *Cluster) Place(host, rack string) {
+	placed := []schedule.Placement{{Rack: rack, Hosts: host}}
+	c.geography.Placements = append(placed, c.geography.Placements...)
 }
 
 // readRegion is what a file held when it was transmitted.

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"path"
 	"slices"
 
 	"github.com/lockstep/lockstep/core"
@@ -26,12 +25,7 @@ type Restore struct {
 func (n *Node) RestoreBackup(from *simdisk.Disk) *Restore {
 	r := &Restore{node: n, host: simseam.NewHost(n.Loop),
 		from: simdisk.New(n.Loop, 0, simdisk.Options{})}
-	for _, name := range from.Names() {
-		if _, exists := r.from.Dir(path.Dir(name)); !exists {
-			r.from.TakeDir(path.Dir(name))
-		}
-		r.from.Take(name, slices.Clone(from.Peek(name)))
-	}
+	copyDisk(r.from, from)
 	n.IsNew = false // restore formats it
 	r.run()
 	return r

@@ -83,4 +83,9 @@ func (c *Chaos) StopBackups() {
 		b.client.Host.Stop()
 		b.Disk.Release()
 	}
+	if c.Standby != nil {
+		for _, n := range c.Standby.Nodes {
+			n.release()
+		}
+	}
 }

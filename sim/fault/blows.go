@@ -107,6 +107,7 @@ var blows = [schedule.NumKinds]blow{
 	schedule.LostPartitionLog: {begin: asProcedure((*procedure).loseLog)},
 	schedule.DamagedFile:      {begin: asProcedure((*procedure).damageFile)},
 	schedule.Restore:          {begin: (*Chaos).backUp},
+	schedule.Standby:          {begin: (*Chaos).follow},
 
 	schedule.StoreDown:       {begin: (*Chaos).takeStoreDown},
 	schedule.StoreHangs:      {begin: someCalls(simstore.Hang)},

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/scheduler/virtual"
@@ -58,7 +59,11 @@ type Chaos struct {
 	versions    map[[2]string][][]byte // the contents that files have had, by node and name
 
 	Backups       []*Backup      // in the order they began
-	BackupChecker *check.Backups // nil: backups are not checked
+	BackupChecker *check.Backups // nil: backups and the standby are not checked
+
+	Standby *Standby // nil until it begins
+	// SiteOf returns the nodes of the standby of a fault; nil: such a fault does nothing.
+	SiteOf func(*schedule.Fault) []*config.Config
 }
 
 // series is the faults of one name: only one at a time waits for its event.

@@ -187,9 +187,9 @@ func (w *Watch) Producer(i int, r *run.Result) Producer {
 // the first fault; 0 if there are none. In a run without faults all writes count.
 func (w *Watch) HealthyLatency(i int) time.Duration {
 	var took []time.Duration
-	first := w.window().start()
+	first, hasFailure := w.window().start(), slices.ContainsFunc(w.schedule.Faults, isFailure)
 	for _, x := range w.producers[i] {
-		if x.ok && (x.ended < first || len(w.schedule.Faults) == 0) {
+		if x.ok && (x.ended < first || !hasFailure) {
 			took = append(took, x.ended.Sub(x.began))
 		}
 	}

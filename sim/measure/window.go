@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/lockstep/lockstep/sim/schedule"
 )
 
 // window is the time during which requests count for availability. It has at least one interval.
@@ -18,6 +19,9 @@ type interval struct{ from, to scheduler.Instant }
 func (w *Watch) window() (all window) {
 	for i := range w.schedule.Faults {
 		f := &w.schedule.Faults[i]
+		if !isFailure(*f) {
+			continue
+		}
 		from, to := w.began.Add(f.At), w.began.Add(f.At+f.For)
 		switch {
 		case f.Ended > 0:
@@ -33,6 +37,9 @@ func (w *Watch) window() (all window) {
 	}
 	return all
 }
+
+// isFailure is false for a standby, which only reads from the cluster.
+func isFailure(f schedule.Fault) bool { return f.Kind != schedule.Standby }
 
 func (w window) start() scheduler.Instant {
 	first := w[0].from

@@ -38,6 +38,7 @@ func TestEveryPatchApplies(t *testing.T) {
 		}
 		for name := range files { // order: independent checks
 			isTool := path.Dir(name) == "internal/admin/backup" ||
+				path.Dir(name) == "internal/admin/standby" ||
 				strings.HasPrefix(name, "internal/admin/rebalance/")
 			if !strings.HasPrefix(name, "core/") && !strings.HasPrefix(name, "sim/client/") && !isTool {
 				t.Errorf("%s changes %s, which is not of the core, a client or a tool", m.ID, name)

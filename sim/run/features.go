@@ -83,6 +83,9 @@ const (
 	missedRevocation
 	earlierEpochCommit
 	earlierPartitionsCommit
+	standbyPromotion
+	standbyConflict
+	standbyOvertaken
 	NumFeatures
 )
 
@@ -100,6 +103,7 @@ var featureNames = [NumFeatures]string{
 	"remote-copy", "local-retention", "remote-deletion", "follower-bootstrap", "store-outage",
 	"wrap-in-batch", "wrap-after-batch", "cooperative", "late-revocation", "missed-revocation",
 	"commit-of-earlier-epoch", "commit-of-earlier-partitions",
+	"standby-promoted", "standby-conflict", "standby-overtaken",
 }
 
 func (f Feature) String() string { return featureNames[f] }
@@ -146,6 +150,8 @@ func (s *sightings) see(e *event.Event) {
 
 // featureNotes are the features that a client's note shows.
 var featureNotes = map[string]Feature{
+	"standby-promoted": standbyPromotion, "standby-conflict": standbyConflict,
+	"standby-overtaken":       standbyOvertaken,
 	"sequence-wraps-in-batch": wrapInBatch, "sequence-wraps-after-batch": wrapAfterBatch,
 	"member-revokes-late": lateRevocation, "member-revokes-too-late": missedRevocation,
 	"commit-of-earlier-epoch":      earlierEpochCommit,

@@ -98,6 +98,9 @@ func TestEachKindOfFaultIsOverWhenItEnds(t *testing.T) {
 		if k == schedule.AddPartitions || k == schedule.UpgradeCluster || k == schedule.ElectLeader || k == schedule.Reassign || k == schedule.ThrottledReassign || k == schedule.GrowQuorum || k == schedule.EnableTiering || k.IsVoters() {
 			continue // what is done once is not done twice
 		}
+		if k == schedule.Standby {
+			continue // a run has one
+		}
 		s.Options.For = 12 * time.Second
 		again := s.Faults[0]
 		again.Label, again.At = k.String()+"/1", 7*time.Second

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/lockstep/lockstep/network/simnet"
@@ -59,6 +60,10 @@ func (r *run) hostID(name string) int32 {
 	if id, ok := workloadNode(name); ok {
 		return id
 	}
+	if index, ok := strings.CutPrefix(name, client.StandbyHost); ok {
+		number, _ := strconv.Atoi(index)
+		return client.FirstStandbyNode - int32(number)
+	}
 	number, _ := strconv.Atoi(name[1:])
 	switch name[0] {
 	case 'p':
@@ -106,6 +111,8 @@ func HostName(o *schedule.Options, id int32) string {
 		return client.StewardHost
 	case id <= client.ThreadNode && id > client.ThreadNode-schedule.MaxThreads:
 		return schedule.ThreadName(int(client.ThreadNode - id))
+	case id <= client.FirstStandbyNode && id > client.FirstStandbyNode-client.MaxStandbyNodes:
+		return fmt.Sprint(client.StandbyHost, client.FirstStandbyNode-id)
 	case id < schedule.ClientNode:
 		return schedule.NodeName(id)
 	case id < schedule.ClientNode+producers:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -24,13 +25,11 @@ const (
 	firstRetention = 5 * time.Second      // after the start of a restored node
 )
 
-func (r *run) hasBackups() bool {
-	isRestore := func(f schedule.Fault) bool { return f.Kind == schedule.Restore }
-	return slices.ContainsFunc(r.schedule.Faults, isRestore)
-}
+func (r *run) hasBackups() bool { return schedule.CopiesCluster(r.schedule.Faults) }
 
 // watchBackups prepares the checker of restored clusters, which must see every transaction begin.
 func (r *run) watchBackups() {
+	r.chaos.SiteOf = r.siteOf
 	if r.judge.state != nil && r.hasBackups() {
 		keepsForEver := slices.Contains(r.schedule.Options.Properties, schedule.KeepForEver)
 		r.chaos.BackupChecker = check.NewBackups(r.judge.state, keepsForEver)
@@ -57,7 +56,7 @@ func (r *run) restoreBackups() bool {
 			return false
 		}
 	}
-	return true
+	return r.promoteStandby()
 }
 
 // awaitBackup waits while the backup copies records, but not for ever.
@@ -70,26 +69,35 @@ func (r *run) awaitBackup(b *fault.Backup) outcome {
 	return result
 }
 
-// restoration is a restored cluster, in a world of its own and without clients.
+// restoration is a restored cluster, in a world of its own.
 type restoration struct {
-	world   *virtual.World
-	cluster *cluster.Cluster
-	rand    *rand.Rand
+	world    *virtual.World
+	cluster  *cluster.Cluster
+	rand     *rand.Rand
+	schedule *schedule.Schedule
 }
 
-func (r *run) restore(b *fault.Backup) {
-	r.phase("restore")
+// newRestoration returns the nodes for the fault of a label, at a time in Unix ms. With a rack they
+// are all there, and as many as the source has.
+func (r *run) newRestoration(label, rack string, unixMs int64) *restoration {
 	x := &restoration{world: virtual.New(r.schedule.Seed),
-		rand: virtual.Rand(r.schedule.Seed, "restore/"+b.Label)}
-	x.world.StartWallClocksAt(b.Manifest.Taken.Add(restoredAfter).UnixMilli())
+		rand: virtual.Rand(r.schedule.Seed, "restore/"+label)}
+	x.world.StartWallClocksAt(unixMs)
+	x.schedule = restoredSchedule(r.schedule, rack, x.rand)
 	var err error
 	x.cluster, err = cluster.New(cluster.Setting{
-		World: x.world, Schedule: restoredSchedule(r.schedule, x.rand), Observer: unobserved{},
+		World: x.world, Schedule: x.schedule, Observer: unobserved{},
 		Sites: func(func(string) *rand.Rand) *buggify.Sites { return nil },
 	})
 	if err != nil {
 		panic(cluster.HarnessError(err.Error()))
 	}
+	return x
+}
+
+func (r *run) restore(b *fault.Backup) {
+	r.phase("restore")
+	x := r.newRestoration(b.Label, "", b.Manifest.Taken.Add(restoredAfter).UnixMilli())
 	defer x.cluster.Release()
 	wrong := x.restoreNodes(b)
 	if wrong == "" {
@@ -103,13 +111,17 @@ func (r *run) restore(b *fault.Backup) {
 
 // restoredSchedule describes new nodes: like those of the source, or a single one. Their file
 // lacks the source's retention.
-func restoredSchedule(source *schedule.Schedule, r *rand.Rand) *schedule.Schedule {
+func restoredSchedule(source *schedule.Schedule, rack string, r *rand.Rand) *schedule.Schedule {
 	s := &schedule.Schedule{Seed: source.Seed, Options: source.Options}
 	o := &s.Options
 	if o.HasTier() { // the new __remote_log_metadata must not draw the id of a restored topic
 		s.Seed = r.Uint64()
 	}
-	if r.IntN(2) == 0 {
+	if rack != "" {
+		nodes := strings.Join(schedule.NodeNames(&o.Cluster), ",")
+		moved := []schedule.Placement{{Rack: rack, Hosts: nodes}}
+		o.Cluster.Placements = append(moved, o.Cluster.Placements...) // the first one counts
+	} else if r.IntN(2) == 0 {
 		o.Cluster.Brokers, o.Cluster.Voters, o.Cluster.Controllers, o.Cluster.Combined = 1, 1, 0, true
 	}
 	o.Live, o.Cluster.RetentionCheck = schedule.LiveOptions{}, firstRetention

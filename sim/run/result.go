@@ -52,6 +52,8 @@ type Result struct {
 	Behaviours  map[Behaviour]struct{}
 	Unchecked   []Gap    // the phases that the run did not finish, and the waivers that it used
 	Outages     *Outages // nil unless the schedule has a sentry, and its faults are one failure
+
+	Takeovers []Takeover // by producer; nil unless a standby with a rack was promoted
 }
 
 // Outages are the longest outage of each operation during a failure, and any flapping.

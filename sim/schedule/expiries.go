@@ -14,9 +14,7 @@ import (
 
 const keyOffsetsRetention = "offsets.retention.minutes"
 
-func (d *drawing) restores() bool {
-	return slices.ContainsFunc(d.Faults, func(f Fault) bool { return f.Kind == Restore })
-}
+func (d *drawing) restores() bool { return CopiesCluster(d.Faults) }
 
 func (d *drawing) transactionalIDExpiry(r *rand.Rand) {
 	if !d.restores() {

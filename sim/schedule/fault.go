@@ -105,6 +105,7 @@ const (
 	LossyLink
 	DelayedLink
 	ClonedCluster
+	Standby
 	NumKinds
 )
 
@@ -166,6 +167,9 @@ type Fault struct {
 	// State, File and Damage of a DamagedFile; see NodeStates and Damages. Empty: it is drawn.
 	// The file may be AnySegment.
 	State, File, Damage string
+	// Rack is where a Standby is. Such a standby runs as in production, and its takeover is
+	// measured. Empty: it is next to the source, has a drawn pace and shape, and suffers faults.
+	Rack string
 }
 
 // Check finds what no run could do.
@@ -184,7 +188,8 @@ func (f *Fault) Check(o *Options) error {
 			return err
 		}
 	}
-	err := cmp.Or(f.checkTrigger(o), f.checkEvent(f.Until, o), f.checkMessage(), f.checkDamage())
+	err := cmp.Or(f.checkTrigger(o), f.checkEvent(f.Until, o), f.checkMessage(), f.checkDamage(),
+		f.checkRack(o))
 	if err != nil {
 		return err
 	}

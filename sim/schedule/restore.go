@@ -3,6 +3,7 @@ package schedule
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
@@ -23,6 +24,9 @@ func restore() *Beside {
 		},
 		story: leaderFailsAtBackup,
 		shape: func(r *rand.Rand, o *Options) {
+			if slices.Contains(o.Properties, KeepForEver) { // for a standby and a backup
+				return
+			}
 			o.Properties = append(o.Properties, KeepForEver)
 			if r.IntN(2) == 0 {
 				o.addBusyTransactions(r)

@@ -347,6 +347,13 @@ var rows = [NumKinds]Row{
 		Name: "restore", On: Cluster, traits: LeavesOthers, beside: restore(),
 		Does: "the operator makes a backup, and after the run restores it on new nodes", Size: "the round trip of its ListOffsets requests in ms",
 	},
+	Standby: {
+		Name: "standby", On: Cluster, traits: LeavesOthers, beside: standby(),
+		Does: "a second site follows the cluster, while its nodes crash and fill their disks; after " +
+			"the run the operator promotes it",
+		Size: "even: it loses the source when the fault ends, odd: it follows to the end; half of it " +
+			"is the round trip of its ListOffsets requests in ms",
+	},
 
 	// Tiered storage. Tiered seeds draw these kinds in drawtierfaults.go.
 	StoreDown: {

@@ -43,7 +43,7 @@ const (
 // seedKinds is the table from which all seeds are drawn. The shares add up to 100. The first kind
 // has the slots that no other kind takes.
 var seedKinds = []SeedKind{
-	{Name: largeKind, Share: 16, family: largeFamily,
+	{Name: largeKind, Share: 14, family: largeFamily,
 		Has: "two to five brokers, up to nine partitions, any mix of features and faults"},
 	{Name: largeTieredKind, Share: 4, slots: slotRange{0, 8},
 		family: largeFamily, tiered: true,
@@ -128,6 +128,9 @@ var seedKinds = []SeedKind{
 	{Name: "single-failure", Share: 3, slots: slotRange{920, 924},
 		family: failureFamily,
 		Has:    "three racks, a client with every operation, and a link, node or rack that fails"},
+	{Name: "small-standby", Share: 2, slots: slotRange{924, 936},
+		family: smallFamily, world: (*smallWorld).standby,
+		Has: "a standby, with busy transactions, lost records, compaction or short retention"},
 }
 
 // SeedKinds returns the kinds of seed that the variant draws. The zero Variant draws all.

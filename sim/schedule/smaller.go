@@ -149,7 +149,7 @@ func (s *Schedule) Become(i int, k Kind, least time.Duration) {
 	if f.Kind.TakesMessage() {
 		f.Message, f.Nth = "", 0
 	}
-	f.Kind, f.For, f.Peer, f.Size, f.Image = k, max(f.For, least), "", 0, 0
+	f.Kind, f.For, f.Peer, f.Size, f.Image, f.Rack = k, max(f.For, least), "", 0, 0, ""
 	if k == PowerLoss {
 		f.Size = 1
 	}

@@ -165,5 +165,6 @@ func (f *Fault) fields() []field {
 		{"peer", &f.Peer}, {"size", &f.Size}, {"permanent", &f.Permanent}, {"side", &f.Side},
 		{"message", &f.Message}, {"nth", &f.Nth}, {"until", &f.Until}, {"image", &f.Image},
 		{"every", &f.Every}, {"state", &f.State}, {"file", &f.File}, {"damage", &f.Damage},
+		{"rack", &f.Rack},
 	}
 }

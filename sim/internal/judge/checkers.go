@@ -147,9 +147,9 @@ var table = [numCheckers]Row{
 	I22: {"I22", "P4 P12", "the last copy of committed metadata survives",
 		"the metadata log after a lost disk or `lockstepd recover` with the surviving disks; " +
 			"the replicas that the recovered metadata lacks with the logs that are set aside"},
-	I23: {"I23", "P12", "a restored cluster has what was committed before its backup",
-		"a restored cluster with the records, transactions, offsets and share state that were " +
-			"committed before its backup began"},
+	I23: {"I23", "P12", "a restored or promoted cluster has what was committed before its cut",
+		"a restored cluster or a promoted standby with the records, transactions, offsets and share " +
+			"state that were committed before its backup or cut began"},
 	I24: {"I24", "P3", "a starting node does not deny what exists",
 		"the responses of a starting node or loading coordinator with the topics, features and " +
 			"partitions that existed all the time"},

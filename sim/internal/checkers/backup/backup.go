@@ -63,6 +63,8 @@ type Backup struct {
 	// that had a state all the time; the end of their last deletion
 	shares  map[shareKey]int64
 	sources []*source
+
+	isOfStandby bool
 }
 
 // source is a partition when a backup ended.
@@ -126,6 +128,22 @@ func (b *Backup) Copied(id event.Partition, leaderEpoch int32, end int64) {
 	if x := b.source(id); x != nil {
 		x.isCopied, x.epoch, x.end = true, leaderEpoch, end
 	}
+}
+
+// OfStandby says, after Finish, that the copy is a standby's cut. It has no __transaction_state,
+// and has compacted its logs itself.
+func (b *Backup) OfStandby() {
+	b.isOfStandby = true
+	b.sources = slices.DeleteFunc(b.sources, func(x *source) bool {
+		return x.ID.Topic == config.TransactionState
+	})
+}
+
+// HasSourceLost reports whether a partition has lost committed records so far.
+func (all *Backups) HasSourceLost() bool {
+	return slices.ContainsFunc(all.model.Partitions, func(p *logmodel.Partition) bool {
+		return len(p.Committed.Lost.Offsets) > 0
+	})
 }
 
 func (b *Backup) source(id event.Partition) *source {

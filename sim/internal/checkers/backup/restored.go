@@ -12,6 +12,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/checkers/history"
 	"github.com/lockstep/lockstep/sim/internal/inspect"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
@@ -27,16 +28,32 @@ type restored struct {
 
 // Judge returns what is wrong with a restored cluster; empty if nothing is. Every partition of the
 // image must have a leader. The source's run must be over.
+//
+// It compares the leaders' logs, and then those of the followers: each node has written its own.
 func (b *Backup) Judge(
 	in inspect.Inspector, img *metadata.Image, retentionRan bool,
+) (wrong string) {
+	const mostReplicas = 3
+	for rank := range mostReplicas {
+		if wrong = b.judgeReplicas(in, img, retentionRan, rank); wrong != "" || retentionRan {
+			break
+		}
+	}
+	return wrong
+}
+
+// judgeReplicas takes each partition's replica that is rank places after the leader in the ISR.
+func (b *Backup) judgeReplicas(
+	in inspect.Inspector, img *metadata.Image, retentionRan bool, rank int,
 ) (wrong string) {
 	r := &restored{Backup: b, logs: map[*source]*diskLog{}, retentionRan: retentionRan}
 	for _, x := range b.sources {
 		p := img.Partition(x.ID)
 		switch {
 		case x.isCopied && p != nil && img.Topic(x.ID.Topic).ID == x.TopicID:
-			r.logs[x] = readLog(in, p.Leader, x.ID)
-			x.staysCompacted = b.model.Configured(img, x.ID.Topic).Compact
+			r.logs[x] = readLog(in, p.ISR[(slices.Index(p.ISR, p.Leader)+rank)%len(p.ISR)], x.ID)
+			x.staysCompacted = b.model.Configured(img, x.ID.Topic).Compact ||
+				b.isOfStandby && x.Cleaned.Keys != nil
 		case x.required > 0 && !x.Deleted:
 			return fmt.Sprintf("%s had records before the backup began, and the restored cluster "+
 				"lacks it",
@@ -53,11 +70,29 @@ func (b *Backup) Judge(
 	return cmp.Or(wrong, r.judgeTransactions(), r.judgeOffsets(), r.judgeShares())
 }
 
+// Values returns the values of the records that a restored cluster has from the copy. Judge must
+// have accepted the cluster.
+func (b *Backup) Values(in inspect.Inspector, img *metadata.Image) (values [][]byte) {
+	for _, x := range b.sources {
+		p := img.Partition(x.ID)
+		if !x.isCopied || p == nil {
+			continue
+		}
+		readLog(in, p.Leader, x.ID).each(func(batch record.Batch, r record.Record) {
+			if batch.BaseOffset() < x.end {
+				values = append(values, slices.Clone(history.ValueOf(r)))
+			}
+		})
+	}
+	return values
+}
+
 // judgeExtra looks for records that the source did not have when the backup ended.
 func (r *restored) judgeExtra(x *source) string {
 	for _, b := range r.logs[x].batches {
 		base := b.BaseOffset()
-		if base >= x.end || base < x.Committed.Unknown || x.Committed.IsHole(base) {
+		isGap := b.Count() == 0 && b.ProducerID() == record.NoProducerID // of a standby
+		if base >= x.end || base < x.Committed.Unknown || x.Committed.IsHole(base) || isGap {
 			continue
 		}
 		i := sort.Search(len(x.batchesThen), func(i int) bool {

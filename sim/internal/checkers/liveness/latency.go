@@ -124,7 +124,9 @@ func Promptness(o *schedule.Options, topic string) time.Duration {
 	if t.FlushMessages > 0 {
 		most += 4 * o.Cluster.DiskSync
 	}
-	if t.SegmentBytes < smallSegment || t.SegmentTime > 0 { // new ones begin all the time, and wait for the old ones to be synced
+	rollsByTime := t.SegmentTime > 0 || o.Property("log.roll.ms") != ""
+	// New segments then begin all the time, and wait for the fsync of the old ones.
+	if t.SegmentBytes < smallSegment || rollsByTime {
 		most += 8 * o.Cluster.DiskSync
 	}
 	return most
