@@ -64,10 +64,21 @@ cut off.
 | two sites, equal voters | 2, 2, 0 | 2, 2, 0 | B | neither |
 | two sites and a tie-breaker | 2, 2, 0 | 1, 1, 1 | B | A or B |
 | three sites | 1, 1, 1 | 1, 1, 1 | C | A or B |
+| a [standby](standby.md) in B | 3, 0, 0 | 3, 0, 0 | no other site | B; A by a promotion |
 
 Electing a leader takes a majority of the voters, and at most one of two sites has it. The records
 survive in the other site, but it gets a leader only when the majority returns, or when an operator
 [recovers the quorum](recovery.md#a-lost-majority).
+
+The row 'standby, promoted at once' runs the followers of 'lockstepd standby' in B, with a cut a
+second. When A loses power, the nodes in B are promoted one after the other. Then they start, and so
+do the producers.
+
+- The outage lasts from the power loss to the first write that the promoted cluster acknowledges.
+  It excludes the time to decide, the redirection of the clients, and CPU time. The stretched
+  clusters need no operator. [Performance](figures.md#standby) has a promotion on real machines.
+- The lost records are those that A acknowledged and the promoted cluster lacks. Their number grows
+  with the distance, because a cut takes more than ten round trips.
 
 ## Measures
 
@@ -87,7 +98,7 @@ The experiments, the lessons and the web UI share these [definitions](../sim/mea
 Unless a case changes it, the cluster has three brokers, three dedicated controllers, and one
 partition with replication factor 3 and 'min.insync.replicas=2'. Brokers have the default timeouts
 of Kafka. Clients have 'request.timeout.ms=5000' instead of 30000. Computation takes no simulated time.
-A run has one cluster, so no experiment covers replication to a second site (MirrorMaker).
+No experiment covers MirrorMaker.
 
 The cluster has the rules of Apache Kafka. '--model lockstepd' selects
 [those of lockstepd](simulator.md#safe-settings), and '--election-rule most-complete' only

@@ -61,6 +61,9 @@ func (e *Experiment) runOf(s *sim.Schedule, o sim.RunOptions) *Run {
 		r.Producers = append(r.Producers, w.Producer(i, r.Result))
 		r.healthy = append(r.healthy, w.HealthyLatency(i))
 	}
+	for i, moved := range r.Takeovers { // the producers have left the source for a standby
+		r.Producers[i].Unavailable, r.Producers[i].Lost = moved.Outage, moved.Lost
+	}
 	for i := range s.Options.Consumers {
 		r.Consumers = append(r.Consumers, w.Consumer(i))
 	}

@@ -1,6 +1,7 @@
 package experiments
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -16,6 +17,8 @@ const (
 	evenSites  = "two sites, voters 2+2"
 	tieBreaker = "two sites and a tie-breaker"
 	threeSites = "three sites"
+	// The name says what the outage leaves out: the time that an operator takes to decide.
+	withStandby = "standby, promoted at once"
 )
 
 // The names of the cases of a scenario begin with these.
@@ -37,6 +40,7 @@ const (
 	nearRTT    = 10 * time.Millisecond // between the sites A and B
 	farRTT     = 40 * time.Millisecond // between C and either of them
 	siteOutage = 40 * time.Second
+	siteWrites = 250 * time.Millisecond // between two of a producer; with less they would queue
 )
 
 // siteLayout is where the nodes of a cluster are. Each broker has a replica, and n1 leads.
@@ -54,12 +58,12 @@ var siteLayouts = []siteLayout{
 	{threeSites, 3, 3, [3][]string{{"n1", "n101"}, {"n2", "n102"}, {"n3", "n103"}}},
 }
 
-// sites spreads a cluster over one to three sites, and takes one of them away.
+// sites spreads a cluster over one to three sites or gives it a standby, and takes a site away.
 func sites() *Experiment {
 	e := &Experiment{
 		Name: "sites", Varies: "layout", Mutant: "K17", Seeds: 20, Quick: 2,
 		Question: "A site loses power or is cut off for 40 s. What do one, two and three sites " +
-			"cost, and what do they survive?",
+			"or a standby cost, and what do they survive?",
 		Columns: []Column{
 			{siteLatency, func(r *Run) float64 { return 1000 * r.healthy[0].Seconds() }, Median},
 			unavailable(outageInA, 0), unavailable(outageInB, 1),
@@ -68,13 +72,16 @@ func sites() *Experiment {
 			}, Mean},
 			lost(lostOne, 2),
 		},
-		Shape: sitesShape(),
+		Shape: append(sitesShape(), standbyShape()...),
 		notes: "Site A has the leader. The round trip takes 10 ms between A and B, and 40 ms to " +
 			"C. Two sites have two replicas each, and the tie-breaker C has only a controller. " +
 			"The other layouts have three replicas; min.insync.replicas is 2. A and B each have " +
 			"a producer with acks=all, and A also one with acks=1. Clients keep running when " +
 			"their site loses power, and are cut off with it. Latency is that of acks=all in A " +
-			"before the failure.",
+			"before the failure. The standby in B follows the cluster of one site, with a cut a " +
+			"second. Its outage includes the promotion, the start of its nodes and the first " +
+			"write. It excludes the operator's decision and the redirection of the clients: add " +
+			"your own time for those. Its lost records are those that the promoted cluster lacks.",
 		scenarios: []scenario{
 			{aFails, "1. Site A loses power"},
 			{bFails, "2. Site B loses power"},
@@ -85,6 +92,7 @@ func sites() *Experiment {
 	for _, l := range siteLayouts {
 		e.add(aFails+l.name, func(p *Plan) { l.powerOff(p, 0) })
 	}
+	e.add(aFails+withStandby, promoteStandby)
 	for _, l := range siteLayouts[1:] { // one site has no node in B
 		e.add(bFails+l.name, func(p *Plan) { l.powerOff(p, 1) })
 	}
@@ -114,9 +122,9 @@ func (l siteLayout) apply(p *Plan) (at time.Duration) {
 	c.Distances = []sim.Distance{{From: "r1", To: "r2", RTT: nearRTT}, {RTT: farRTT}}
 	p.Options.Topics[0] = topic("t0", l.brokers, 2)
 	p.Options.For = siteOutage + 10*time.Second
-	p.write(acksAll).Interval = 250 * time.Millisecond // else writes queue for each other
-	p.write(acksAll).Interval = 250 * time.Millisecond
-	p.write(acksOne).Interval = 250 * time.Millisecond
+	p.write(acksAll).Interval = siteWrites
+	p.write(acksAll).Interval = siteWrites
+	p.write(acksOne).Interval = siteWrites
 	return 5*time.Second + time.Duration(p.Rand.IntN(2000))*time.Millisecond
 }
 
@@ -131,6 +139,12 @@ func (l siteLayout) powerOff(p *Plan, site int) {
 	for _, node := range l.nodes[site] {
 		p.strikeAt(sim.PowerLoss, at, siteOutage, node)
 	}
+}
+
+// promoteStandby has a standby in B follow the cluster of one site until A loses power.
+func promoteStandby(p *Plan) {
+	siteLayouts[0].powerOff(p, 0)
+	p.strikeAt(sim.Standby, 0, p.Faults[0].At, "n1").Rack = schedule.RackName(2)
 }
 
 func (l siteLayout) cutOffA(p *Plan) { p.split(l.apply(p), siteOutage, l.hosts(0)) }
@@ -184,8 +198,29 @@ func sitesShape() []Claim {
 		}},
 		{"With replicas in two or three sites, acks=all loses nothing.", func(t *Table) bool {
 			return !slices.ContainsFunc(t.Rows, func(row *Row) bool {
-				return !strings.HasSuffix(row.Case, oneSite) && row.cell(lostAll).Value > 0
+				isInOne := strings.HasSuffix(row.Case, oneSite) || row.Case == aFails+withStandby
+				return !isInOne && row.cell(lostAll).Value > 0
 			})
+		}},
+	}
+}
+
+func standbyShape() []Claim {
+	const row = aFails + withStandby
+	return []Claim{
+		{"No write waits for a standby: the latency is that of one site.", func(t *Table) bool {
+			return math.Abs(t.At(row, siteLatency)-t.At(aFails+oneSite, siteLatency)) < 1
+		}},
+		{"A promoted standby lacks the last writes, even with acks=all: on average those of " +
+			"less than two seconds.", func(t *Table) bool {
+			most := float64(2 * time.Second / siteWrites) // of one producer
+			all, one := t.At(row, lostAll), t.At(row, lostOne)
+			return all > 0 && all < 2*most && one < most
+		}},
+		{"A standby needs no third site. Writes resume a few seconds after the operator's " +
+			"decision to promote it.", func(t *Table) bool {
+			inA, inB := t.At(row, outageInA), t.At(row, outageInB)
+			return min(inA, inB) > 0 && max(inA, inB) < 5
 		}},
 	}
 }

@@ -51,6 +51,9 @@ func (c Condition) Holds(s *Seen) bool {
 	if c.Want.unit == word {
 		return (is.text == c.Want.text) == (c.Is == "=")
 	}
+	if is.unit == word { // the run has no such number
+		return false
+	}
 	sign := 0
 	switch {
 	case is.number < c.Want.number:

@@ -46,6 +46,10 @@ var kinds = []kind{
 		"1 s"},
 	{"latency", "producer", seconds, true, "the median time from a write to its acknowledgement"},
 	{"healthy latency", "producer", seconds, true, "the same for the writes before the first fault"},
+	{"standby lost", "producer", count, true, "acknowledged records that a promoted standby " +
+		"lacks; none unless a standby with a rack was promoted"},
+	{"standby outage", "producer", seconds, true, "the time from that standby's loss of its " +
+		"source to the first write in it, without the operator's decision"},
 	{"leader", "topic", word, false, "the leader's broker id, or none"},
 	{"isr", "topic", word, false, "the in-sync replicas, as 1,2,3"},
 	{"in sync", "topic", count, false, "the size of the ISR"},

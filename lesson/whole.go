@@ -30,6 +30,9 @@ func (s *Seen) atEnd(f Fact) Value {
 	if f.kind.name == "healthy latency" {
 		return lasting(s.HealthyLatency(number))
 	}
+	if strings.HasPrefix(f.kind.name, "standby") {
+		return s.ofStandby(f.kind.name, number)
+	}
 	if f.kind.of != "" {
 		return s.ofWriter(f.kind.name, s.Producer(number, s.Result))
 	}
@@ -66,6 +69,17 @@ func (s *Seen) ofWriter(fact string, p measure.Producer) Value {
 		return lasting(p.P50)
 	}
 	return clientValue(fact, p.Service, 0)
+}
+
+func (s *Seen) ofStandby(fact string, producer int) Value {
+	switch all := s.Result.Takeovers; {
+	case all == nil:
+		return worded("none")
+	case fact == "standby lost":
+		return counted(all[producer].Lost)
+	default:
+		return lasting(all[producer].Outage)
+	}
 }
 
 func clientValue(fact string, s measure.Service, stale time.Duration) Value {

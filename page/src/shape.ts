@@ -41,9 +41,13 @@ function hasHost(text: string, host: string): boolean {
   }
 }
 
+function hasRack(text: string, rack = "r1"): boolean {
+  return !(Number(rack.slice(1)) > racksOf(text));
+}
+
 /** Removes the hosts and racks that no longer exist from the lines `rack` and `distance`. */
 function withoutLostRacks(text: string): string {
-  const has = (rack = "r1"): boolean => !(Number(rack.slice(1)) > racksOf(text));
+  const has = (rack?: string): boolean => hasRack(text, rack);
   const placed = mapLines(text, "rack", (line) => {
     const f = fieldsOf(line);
     const hosts = (f.hosts ?? "").split(",").filter((h) => hasHost(text, h));
@@ -53,10 +57,11 @@ function withoutLostRacks(text: string): string {
     (has(fieldsOf(line).from) && has(fieldsOf(line).to) ? line : null));
 }
 
-/** Removes the faults whose hosts no longer exist, and these hosts from the side of a split. */
+/** Removes the faults whose hosts or rack no longer exist, and these hosts from a split's side. */
 function withoutOrphans(text: string): string {
   return mapLines(withoutLostRacks(text), "fault", (line) => {
     const f = fieldsOf(line);
+    if (f.rack && !hasRack(text, f.rack)) return null;
     if (f.kind !== "split" || !f.side) {
       return [f.target, f.peer].every((h) => hasHost(text, h ?? "")) ? line : null;
     }

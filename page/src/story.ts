@@ -72,9 +72,10 @@ function fateOf(acked: number, lost: number): string {
   return `None of ${count(acked, "acknowledged record")} was lost.`;
 }
 
-/** When the first fault began, in µs. */
+/** When the first fault began, in µs. A standby is no failure. */
 export function firstFault(r: Recording): number {
-  const times = faults(r.schedule).map((line) => microseconds(fieldsOf(line).at ?? "0s"));
+  const times = faults(r.schedule).map(fieldsOf).filter((f) => f.kind !== "standby")
+    .map((f) => microseconds(f.at ?? "0s"));
   return times.length > 0 ? Math.min(...times) : 0;
 }
 

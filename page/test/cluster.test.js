@@ -226,6 +226,15 @@ test("brokers, racks and the replication factor change, and a rack fails", async
   assert.doesNotMatch(linked(), /^fault /m);
 });
 
+test("a standby is removed with its rack", async () => {
+  const racks = first.replace(/^cluster /m, "cluster racks=3 ");
+  await open(linkTo(`${racks}fault label=standby kind=standby for=5s target=n1 rack=r3\n`));
+  await says(/acknowledged record/);
+  await choose("Racks", 2);
+  await region("Rack r3").waitFor({ state: "detached" });
+  assert.doesNotMatch(linked(), /standby/);
+});
+
 test("a killed member's partition lags until the group has rebalanced", async () => {
   await open();
   await click("Add a consumer group");

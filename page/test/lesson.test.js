@@ -71,6 +71,19 @@ async function solved(tab) {
   await tab.getByText("Hand in the link in the address bar").waitFor();
 }
 
+test("the standby's step has the figures of its run", async () => {
+  const tab = await open();
+  await press(tab, /^Lessons$/);
+  await press(tab, /^One, two or three sites$/);
+  for (let i = 0; i < 3; i++) await press(tab, /^Next$/);
+  await tab.getByText(/a write of producer 3 after \d\.\d s\./).waitFor();
+  await press(tab, /^No\. It lacks those after its last cut\.$/);
+  await tab.getByText(/It lacks [1-9] of them/).waitFor();
+  await isAccessible(tab);
+  await tab.getByRole("region", { name: "Rack r3" }).waitFor();
+  assert.equal(await tab.getByText(/Broker \d\d/).count(), 0); // a follower is no broker
+});
+
 test("a broker is taken away by keyboard, and the checkers see it", async () => {
   const tab = await open();
   await takeLesson(tab, /^Replication and the ISR$/, [/^The other two replicas still have them\.$/]);
