@@ -63,6 +63,9 @@ func TestOurDashboardAndAlertsFindTheirMetrics(t *testing.T) {
 			t.Errorf("%s has only %d names", file, len(names))
 		}
 		for _, name := range names {
+			if strings.HasPrefix(name, "lockstep_standby_") {
+				continue // cmd/lockstepd checks them against a running follower
+			}
 			if !served[name] && !served[ofHistogram.ReplaceAllString(name, "")] {
 				t.Errorf("%s wants %s, which is not served", file, name)
 			}

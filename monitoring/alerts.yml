@@ -3,11 +3,13 @@ groups:
   - name: lockstep
     rules:
       # "up" of the targets that are nodes: those whose job name contains "lockstep", and those
-      # that have served a node's metrics. The last term remembers such a target while it is down.
+      # that have served the metrics of a node or of a standby's follower. The last term remembers
+      # such a target while it is down.
       - record: lockstep:node_up
         expr: >-
           up{job=~".*lockstep.*"}
           or (up and kafka_server_raftmetrics_current_epoch)
+          or (up and lockstep_standby_cut_age_seconds)
           or (up and last_over_time(lockstep:node_up[1h]))
 
       # Only the active controller reports kafka_brokers. Without this rule, an alert such as
@@ -384,3 +386,37 @@ groups:
           action: >-
             Delete unused groups or topics, or increase metrics.max.group.partitions or
             metrics.max.partitions.
+      # The age is +Inf without a cut, so this also fires during a long first copy.
+      - alert: StandbyCutOld
+        expr: max by (job) (lockstep_standby_cut_age_seconds) > 60
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cut of standby {{ $labels.job }} is {{ $value | humanizeDuration }} old"
+          action: >-
+            A promotion would lose all newer writes, and is impossible at +Inf. lockstepd standby
+            status names the cause. If the source is lost, promote the standby: see docs/standby.md.
+      - alert: StandbyConflict
+        expr: lockstep_standby_conflict > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} stopped following: the source contradicts its cut"
+          action: >-
+            lockstepd standby status names the partition. Promote the standby to keep the records of
+            the cut, or drop the cut with lockstepd standby resume.
+      - alert: StandbyOvertaken
+        expr: increase(lockstep_standby_overtaken_offsets_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The source deleted records before {{ $labels.instance }} had copied them"
+          action: >-
+            The follower's log names the partition. Find out why the standby lags, or raise the
+            topic's retention.
+      # Some warnings last, such as that of a secret config, so only an additional one alerts.
+      - alert: StandbyHasNewWarning
+        expr: lockstep_standby_warnings > lockstep_standby_warnings offset 6h
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a new warning about a promotion of the standby"
+          action: lockstepd standby status prints what a promotion would lack, or why it would fail.

@@ -497,3 +497,81 @@ tests:
       - eval_time: 30m
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: []
+  - name: healthy followers raise no alert of a cluster, and a stopped one is a node that is down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dr",instance="a"}', values: '1x60'}
+      - {series: 'lockstep_standby_cut_age_seconds{job="dr",instance="a"}', values: '1x30 60+60x29'}
+      - {series: 'up{job="dr",instance="b"}', values: '1x30 0x29'}
+      - {series: 'lockstep_standby_cut_age_seconds{job="dr",instance="b"}', values: '1x30 stale'}
+    promql_expr_test:
+      - eval_time: 30m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 40m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="NodeDown"}', value: 1}
+          - {labels: '{alertname="StandbyCutOld"}', value: 1}
+  - name: a follower's restart does not alert; a standby without a cut does
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dr",instance="a"}', values: '1x60'}
+      - series: 'lockstep_standby_cut_age_seconds{job="dr",instance="a"}'
+        values: '1x4 +Inf 1x4 +Inf +Inf +Inf +Inf 1x20'
+    promql_expr_test:
+      - eval_time: 5m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 8m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 14m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="StandbyCutOld"}', value: 1}
+      - eval_time: 16m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+  - name: the source contradicts a standby, and overtakes it after a resume
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dr",instance="a"}', values: '1x120'}
+      - series: 'lockstep_standby_cut_age_seconds{job="dr",instance="a"}'
+        values: '1x9 60+60x9 1x100'
+      - {series: 'lockstep_standby_conflict{job="dr",instance="a"}', values: '0x9 1x9 0x100'}
+      - series: 'lockstep_standby_overtaken_offsets_total{job="dr",instance="a"}'
+        values: '7x19 500x100'
+    promql_expr_test:
+      - eval_time: 9m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 15m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="StandbyConflict"}', value: 1}
+          - {labels: '{alertname="StandbyCutOld"}', value: 1}
+      - eval_time: 25m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="StandbyOvertaken"}', value: 1}
+      - eval_time: 90m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+  - name: a standby's lasting warning does not alert, nor does a restart; an additional one does
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dr",instance="a"}', values: '1x900'}
+      - {series: 'lockstep_standby_cut_age_seconds{job="dr",instance="a"}', values: '1x900'}
+      - {series: 'lockstep_standby_warnings{job="dr",instance="a"}', values: '1x9 0 1x400 2x500'}
+    promql_expr_test:
+      - eval_time: 370m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
+      - eval_time: 420m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="StandbyHasNewWarning"}', value: 1}
+      - eval_time: 800m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: []
