@@ -24,6 +24,13 @@ contents:
   - src: packaging/debian/lockstepd.service
     dst: /usr/lib/systemd/system/lockstepd.service
     file_info: {mode: 0644}
+  - src: packaging/debian/lockstepd-standby.service
+    dst: /usr/lib/systemd/system/lockstepd-standby.service
+    file_info: {mode: 0644}
+  - src: packaging/debian/lockstepd-standby.default
+    dst: /etc/default/lockstepd-standby
+    type: config|noreplace
+    file_info: {mode: 0644}
   - src: packaging/debian/server.properties
     dst: /etc/lockstep/server.properties
     type: config|noreplace

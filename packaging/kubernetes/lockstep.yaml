@@ -39,6 +39,7 @@ data:
   lockstep-start: |
     #!/bin/bash
     # Adds the settings that differ between the pods of a StatefulSet, and runs the node.
+    # With arguments, it runs that command of lockstepd instead.
     set -euo pipefail
 
     if [ "$KAFKA_PROCESS_ROLES" = controller ]; then
@@ -68,6 +69,8 @@ data:
         export KAFKA_LISTENER_NAME_INTERNAL_PLAIN_SASL_JAAS_CONFIG=$login
       fi
     fi
+
+    [ $# = 0 ] || exec lockstepd "$@"
 
     # The node reloads a keystore that is one file, and the Secret has two.
     write_keystore() (
@@ -164,7 +167,7 @@ spec:
       labels:
         app.kubernetes.io/name: "lockstep"
       annotations:
-        checksum/config: "84201361443783d2ca9cef9b1319f4fcb947608ffcccc691e9731b2049753d7e"
+        checksum/config: "71910d3a164e542e2556c74ef4f3069fe2b055d966d949090390e5b2f4de7cbd"
         prometheus.io/scrape: "true"
         prometheus.io/port: "9094"
     spec:

@@ -99,6 +99,14 @@ tieredStorage:
   # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Empty: the pod's role.
   credentialsSecret: ""
 
+# Makes a new release a standby of another cluster. It serves no clients until it is promoted.
+standby:
+  bootstrapServers: "" # brokers of the source, as HOST:PORT,... Empty: no standby
+  # A Secret whose key client.properties has the TLS and SASL settings for the source. All its keys
+  # are files in /etc/lockstep/source.
+  clientSecret: ""
+  extraArgs: [] # of "lockstepd standby follow", such as --skip-remote
+
 monitoring:
   serviceMonitor: false # needs the Prometheus operator
   rules: false # the alerts and recording rules; needs serviceMonitor

@@ -5,6 +5,7 @@
 {{- include "lockstep.checkConfig" . }}
 {{- include "lockstep.checkAccess" . }}
 {{- include "lockstep.checkFeatures" . }}
+{{- include "lockstep.checkStandby" . }}
 {{- include "lockstep.checkUpgrade" . }}
 {{- end }}
 
@@ -110,6 +111,18 @@
 {{- end }}
 {{- end }}
 
+{{- define "lockstep.checkStandby" -}}
+{{- with .Values.standby }}
+{{- if and (not .bootstrapServers) (or .clientSecret .extraArgs) }}
+- The values in standby have no effect without standby.bootstrapServers.
+{{- end }}
+{{- if and .bootstrapServers $.Values.clusterId }}
+- A standby gets its cluster id from its promotion. Set only one of clusterId and
+  standby.bootstrapServers.
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* Compares the values with the running cluster, which "helm template" cannot see. */}}
 {{- define "lockstep.checkUpgrade" -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
@@ -117,7 +130,21 @@
 {{- range (first .spec.template.spec.containers).env }}
 {{- $_ := set $env .name (.value | default "") }}
 {{- end }}
-{{- if ne (get $env "CLUSTER_ID") (include "lockstep.clusterId" $) }}
+{{- $wasStandby := hasKey $env "STANDBY_ARGS" }}
+{{- if $.Values.standby.bootstrapServers }}
+{{- if not $wasStandby }}
+- A running cluster cannot become a standby, which needs empty volumes. Install a new release.
+{{- else if ne (int $.Values.brokers.count) (int .spec.replicas) }}
+- brokers.count of a standby cannot change from {{ .spec.replicas }}. Promote it and remove the
+  values in standby first.
+{{- end }}
+{{- else if $wasStandby }}
+{{- /* A node with an empty volume takes CLUSTER_ID, and would not match the promoted nodes. */}}
+{{- if not $.Values.clusterId }}
+- This release is a standby. Promote all its nodes, and set clusterId to the id that
+  "lockstep-standby promote" prints.
+{{- end }}
+{{- else if ne (get $env "CLUSTER_ID") (include "lockstep.clusterId" $) }}
 - The cluster id cannot change. Set clusterId={{ get $env "CLUSTER_ID" }}.
 {{- end }}
 {{- if ne (get $env "KAFKA_CONTROLLER_QUORUM_VOTERS") (include "lockstep.voters" $) }}

@@ -36,6 +36,27 @@
 {{- end }}
 {{- end }}
 
+{{/* The arguments of a standby's followers. */}}
+{{- define "lockstep.standbyArgs" -}}
+{{- $name := .Release.Name }}
+{{- $member := "%d@%s-%d.%[2]s-nodes.$(POD_NAMESPACE).svc:9094" }}
+{{- $brokers := until (int .Values.brokers.count) }}
+{{- $nodes := list }}
+{{- range $brokers }}{{ $nodes = append $nodes (printf $member . $name .) }}{{ end }}
+{{- if .Values.controllers.separate }}
+{{- range until (int .Values.controllers.count) }}
+{{- $id := add . (include "lockstep.firstControllerId" $) }}
+{{- $nodes = append $nodes (printf $member $id (print $name "-controller") .) }}
+{{- end }}
+{{- end }}
+{{- with .Values.standby -}}
+--bootstrap-server {{ .bootstrapServers }} --nodes {{ join "," $nodes }}
+{{- print " --brokers " (join "," $brokers) }}
+{{- if .clientSecret }} --command-config /etc/lockstep/source/client.properties{{ end }}
+{{- range .extraArgs }} {{ . }}{{ end }}
+{{- end }}
+{{- end }}
+
 {{/* The part of server.properties that the chart derives from its values. */}}
 {{- define "lockstep.ownProperties" -}}
 {{- $protocol := include "lockstep.protocol" . }}
@@ -102,6 +123,7 @@ rsm.config.key.prefix={{ . }}
 {{- if .Values.auth.usersSecret }}
 {{- $scripts = concat $scripts (list "password" "set-users") }}
 {{- end }}
+{{- if .Values.standby.bootstrapServers }}{{ $scripts = append $scripts "standby" }}{{ end }}
 {{- range $scripts }}
 {{ ($.Files.Glob (print "bin/lockstep-" .)).AsConfig }}
 {{- end }}

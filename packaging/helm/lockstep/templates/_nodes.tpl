@@ -1,7 +1,8 @@
 {{/*
 The StatefulSet of the brokers or of the separate controllers, with its Service and its budget.
 The selector, the Service's name and the volume claim of a StatefulSet are immutable.
-The pod template must not depend on brokers.count, or growing would restart all pods.
+The pod template must not depend on brokers.count, or growing would restart all pods. That of a
+standby does, and a standby cannot grow.
 */}}
 {{- define "lockstep.nodes" -}}
 {{- $values := .root.Values }}
@@ -145,6 +146,9 @@ spec:
             {{- if $values.auth.usersSecret }}
             - {name: users, mountPath: /etc/lockstep/users}
             {{- end }}
+            {{- if $values.standby.clientSecret }}
+            - {name: source, mountPath: /etc/lockstep/source}
+            {{- end }}
             {{- with $values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: config
@@ -160,6 +164,10 @@ spec:
         {{- with $values.auth.usersSecret }}
         - name: users
           secret: {secretName: {{ quote . }}, items: [{key: node, path: node}]}
+        {{- end }}
+        {{- with $values.standby.clientSecret }}
+        - name: source
+          secret: {secretName: {{ quote . }}}
         {{- end }}
         {{- with $values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
   volumeClaimTemplates:
@@ -234,6 +242,10 @@ spec:
 {{- end }}
 {{- else }}
 - {name: FIRST_CONTROLLER_ID, value: {{ include "lockstep.firstControllerId" .root | quote }}}
+{{- end }}
+{{- if $values.standby.bootstrapServers }}
+- name: STANDBY_ARGS
+  value: {{ include "lockstep.standbyArgs" .root | quote }}
 {{- end }}
 {{- with $values.extraEnv }}
 {{ toYaml . }}

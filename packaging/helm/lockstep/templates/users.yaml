@@ -1,4 +1,5 @@
-{{- if .Values.auth.usersSecret -}}
+{{- /* A standby serves no clients, so this Job would wait until its deadline. */ -}}
+{{- if and .Values.auth.usersSecret (not .Values.standby.bootstrapServers) -}}
 apiVersion: batch/v1
 kind: Job
 metadata:

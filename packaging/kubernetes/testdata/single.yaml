@@ -1,0 +1,12 @@
+brokers: {count: 1}
+controllers: {count: 1}
+config:
+  default.replication.factor: 1
+  min.insync.replicas: 1
+  offsets.topic.replication.factor: 1
+  transaction.state.log.replication.factor: 1
+  transaction.state.log.min.isr: 1
+  share.coordinator.state.topic.replication.factor: 1
+  share.coordinator.state.topic.min.isr: 1
+tls: {secret: tls}
+auth: {usersSecret: users}
