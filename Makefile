@@ -87,7 +87,7 @@ bench-test: ## the tests of the benchmarks
 	cd bench && $(GO) test ./... # the rows with Java and S3 also need KAFKA_LIB and S3_SERVER
 
 .PHONY: interop-test
-interop-test: ## Go clients on real nodes, and rolling upgrades from each release
+interop-test: ## clients on real nodes, also in a promotion; rolling upgrades from each release
 	cd interop && $(GO) test ./...
 
 .PHONY: fuzz-short

@@ -51,9 +51,9 @@ scrape_configs:
     static_configs: [{targets: ["%s"]}]
 `
 
-// mayBeEmpty matches queries without a result on a healthy cluster that has no TLS, no share
-// group and no failed request. monitoring/alerts_test.yml tests the rules among them.
-var mayBeEmpty = regexp.MustCompile(`^absent\(|lockstep_(certificate|truststore)_|` +
+// mayBeEmpty matches queries without a result on a healthy cluster that has no TLS, no standby, no
+// share group and no failed request. monitoring/alerts_test.yml tests the rules among them.
+var mayBeEmpty = regexp.MustCompile(`^absent\(|lockstep_(certificate|truststore|standby)_|` +
 	`kafka_sharegroup_|requestmetrics_errors_| unless .*kafka_brokers`)
 
 // prometheusAnswers has a group read a part of a topic, so that nothing is zero for want of traffic.

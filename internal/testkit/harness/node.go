@@ -41,7 +41,7 @@ func (n *Node) LogFile() string { return filepath.Join(n.Dir, "server.log") }
 
 // Format formats the log directory, with options of kafka-storage such as --standalone.
 func (n *Node) Format(options ...string) error {
-	file, err := n.writeProperties()
+	file, err := n.WriteProperties()
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (n *Node) Format(options ...string) error {
 
 // Launch starts the process, and does not wait for it.
 func (n *Node) Launch() error {
-	file, err := n.writeProperties()
+	file, err := n.WriteProperties()
 	if err != nil {
 		return err
 	}

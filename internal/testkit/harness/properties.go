@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// writeProperties returns the path of the node's server.properties. It writes the file only after
+// WriteProperties returns the path of the node's server.properties. It writes the file only after
 // a change, so a timed restart does not wait for the disk.
-func (n *Node) writeProperties() (file string, err error) {
+func (n *Node) WriteProperties() (file string, err error) {
 	file = filepath.Join(n.Dir, "server.properties")
 	text := strings.Join(n.properties(), "\n") + "\n"
 	if text == n.written {
