@@ -62,6 +62,8 @@ type result struct {
 	UploadedShare       float64   `json:",omitzero"` // of Bytes, when the load ended
 	JoinSeconds         joinTimes `json:",omitzero"`
 
+	Standby standbyResult `json:",omitzero"`
+
 	Limit *result `json:",omitzero"` // of the same round: see limit.go
 
 	SeedsPerSecond float64 `json:",omitzero"`

@@ -33,6 +33,7 @@ var (
 	failoverSection  = section{"failover", bothBrokers}
 	startSection     = section{"start", bothBrokers}
 	tieredSection    = section{"tiered", bothBrokers}
+	standbySection   = section{"standby", bothBrokers}
 	simulatorSection = section{"simulator", []string{lockstepd}}
 )
 

@@ -81,7 +81,7 @@ func allRows() []row {
 	return slices.Concat([]row{simulator, startup}, oneNodeRows(), readRows(), []row{durable},
 		everydayRows(), []row{latency, one, perfTestRow(), restart, three}, threeNodeRows(),
 		offsetFetchRows(), []row{replicated, mixed, light}, distanceRows(),
-		failoverRows(), []row{idleRow(), deletionRow(), longestTurnRow()}, tieredRows())
+		failoverRows(), []row{idleRow(), deletionRow(), longestTurnRow()}, tieredRows(), standbyRows())
 }
 
 func oneNodeRows() []row {
