@@ -17,6 +17,10 @@ import (
 // gapTime is the timestamp of the markers that StartAt adds.
 const gapTime = 0
 
+// batchesAtOnce bounds a log's queues, which keep their largest size. A response may have 100,000
+// small batches of one partition.
+const batchesAtOnce = 256
+
 // storedLog implements backup.StoredLog.
 type storedLog struct {
 	*store
@@ -101,10 +105,16 @@ func (s *storedLog) Append(batches []record.Batch) error {
 	if err := s.admit(size); err != nil {
 		return err
 	}
-	return s.with(func(l *storage.Log, done func(error)) {
-		s.grown[s.key] += size
-		appendAll(l, batches, done)
-	})
+	for some := range slices.Chunk(batches, batchesAtOnce) {
+		err := s.with(func(l *storage.Log, done func(error)) {
+			s.grown[s.key], size = s.grown[s.key]+size, 0
+			appendAll(l, some, done)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // appendAll calls done when the batches are durable. It may have appended some before an error.
