@@ -178,7 +178,7 @@ func (o *followOptions) layout(cfg *config.Config) (standby.Layout, error) {
 	if o.nodes == nil {
 		if len(cfg.Voters) > 1 || !cfg.Broker || !cfg.Controller || o.brokers != nil {
 			return nil, errors.New("this node's configuration is that of a cluster: list all nodes " +
-				"of the standby, each with its http.listeners, as --nodes ID@HOST:PORT,...")
+				"of the standby as --nodes ID@HOST:PORT,..., each with its http.listeners")
 		}
 		return standby.Layout{{ID: cfg.NodeID, IsBroker: true}}, nil
 	}
