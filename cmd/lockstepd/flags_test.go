@@ -24,9 +24,13 @@ func TestNoFlagSilentlyDropsAValue(t *testing.T) {
 	}
 	p.Check(t, exitUsage)
 	for name := range commands { // order: each alone
-		if name != "container" && name != "random-uuid" { // they have no flags
+		if name != "container" && name != "random-uuid" && name != "standby" { // they have no flags
 			p.Check(t, exitUsage, name)
 		}
+	}
+	strict := flagtest.Program{Run: run, Samples: p.Samples}
+	for name := range standbyCommands() { // order: each alone
+		strict.Check(t, exitUsage, "standby", name)
 	}
 	for name := range kafkatools.Commands() { // order: each alone
 		p.Check(t, exitFailed, name)

@@ -30,11 +30,15 @@ Each has --help. FILE is the server.properties with which the node runs after it
 // standbyVariable has the arguments of a follower that a container runs before it starts its node.
 const standbyVariable = "STANDBY_ARGS"
 
-// runStandby is "lockstepd standby".
-func runStandby(args []string, stdout, stderr io.Writer) int {
-	commands := map[string]func(args []string, stdout, stderr io.Writer) int{
+func standbyCommands() map[string]func(args []string, stdout, stderr io.Writer) int {
+	return map[string]func(args []string, stdout, stderr io.Writer) int{
 		"follow": runFollow, "status": runStandbyStatus, "promote": runPromote, "resume": runResume,
 	}
+}
+
+// runStandby is "lockstepd standby".
+func runStandby(args []string, stdout, stderr io.Writer) int {
+	commands := standbyCommands()
 	switch {
 	case len(args) == 0:
 		return usageError(stderr, errors.New("standby: choose follow, status, promote or resume; see "+

@@ -122,6 +122,10 @@ func TestFollowerServesTheProbesAndTheMetricsOfItsAlerts(t *testing.T) {
 		}
 	}
 	awaitMetric(t, p, "lockstep_standby_cut_age_seconds", "+Inf")
+
+	p = standbyContainer(t, single(t).addr()) // a saved counter appears with the state
+	p.start()
+	p.awaitLog("the standby can be promoted")
 	rules := read(t, "../../monitoring/alerts.yml")
 	for _, name := range regexp.MustCompile(`lockstep_standby_\w+`).FindAllString(rules, -1) {
 		if metricOf(t, p, name) == "none" {

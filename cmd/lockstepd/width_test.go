@@ -22,6 +22,9 @@ func TestHelpAndReportsFitTheTerminal(t *testing.T) {
 	for _, name := range slices.AppendSeq(names, maps.Keys(kafkatools.Commands())) {
 		calls = append(calls, []string{name, "--help"})
 	}
+	for name := range standbyCommands() { // order: each alone
+		calls = append(calls, []string{"standby", name, "--help"})
+	}
 	for _, args := range calls {
 		var out strings.Builder
 		if run(args, &out, &out); out.Len() == 0 {
