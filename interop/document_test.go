@@ -26,7 +26,7 @@ func TestWhatFailedOrIsNotExplainedIsWrittenDown(t *testing.T) {
 		{API: "Fetch", Story: "s", Path: "x", Kafka: "1", Lockstep: "2", Section: "One: it is so", Reason: "why"},
 		{API: "Fetch", Story: "controller, s", Path: "x", Kafka: "1", Lockstep: "2", Section: "One: it is so", Reason: "why"},
 		{API: "Envelope", Story: "controller, s", Path: "x", Kafka: "1", Lockstep: "2", Section: "Two", Reason: "because"},
-		{API: "Fetch", Story: "s", Path: "id", Kafka: "1", Lockstep: "2", Reason: "another cluster"},
+		{API: "Fetch", Story: "s", Path: "id", Kafka: "1", Lockstep: "2", Reason: "each has its own id"},
 		{API: "Produce", Versions: []int16{3}, Story: "s", Path: "y", Kafka: "3", Lockstep: "4"},
 	}
 	text := newCompatibility(results, found).Page()
@@ -47,7 +47,7 @@ func TestWhatFailedOrIsNotExplainedIsWrittenDown(t *testing.T) {
 			t.Errorf("%q is missing in\n%s", want, text)
 		}
 	}
-	if strings.Contains(text, "another cluster") {
+	if strings.Contains(text, "each has its own id") {
 		t.Error("a difference of the two clusters is in the page")
 	}
 }
