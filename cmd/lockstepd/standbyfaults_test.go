@@ -119,6 +119,32 @@ func TestStandbySurvivesASourceThatReturnsEmpty(t *testing.T) {
 	expectOffsets(t, s.promote(s.nodes), "0:a")
 }
 
+func TestOtherNodesKeepTheirCutIfTheLeadAndTheSourceReturnEmpty(t *testing.T) {
+	t.Parallel()
+	source := newCluster(t, 1, oneNodeTxn)[0]
+	m := newMoving(t, []string{source.addr()})
+	createTopic(t, m.client, 1, 1, "1")
+	m.produce("a")
+	m.expect("kafka-topics.sh --create --partitions 100 --topic wide", exitOK) // a long metadata log
+	s := newStandby(t, 3, "").follow(m.seeds)
+	lead, others, clusterID := s.nodes[0], s.nodes[1:], s.status().Source
+	for _, p := range others {
+		p.awaitLog("the standby can be promoted")
+	}
+
+	for _, p := range []*proc{lead, source} {
+		p.kill()
+		mustSucceed(t, os.RemoveAll(p.data()))
+	}
+	mustRun(t, source.dir, "format", "-c", "server.properties", "--cluster-id", clusterID)
+	startAll([]*proc{source})
+	lead.start()
+	for _, p := range others {
+		p.awaitLog("the source has lost it")
+	}
+	expectOffsets(t, s.promote(others, "--without", "1"), "0:a")
+}
+
 func TestOfflinePartitionHoldsBackOnlyTheCuts(t *testing.T) {
 	t.Parallel()
 	nodes := addBroker(t, newCluster(t, 1, quickElections), quickElections)

@@ -37,24 +37,25 @@ type Settings struct {
 	Records     [][]byte          `json:"records"` // for the metadata log
 }
 
-// Settings are the latest ones; nil before the first.
+// Settings are the latest ones. They are not nil after Cut has returned a cut, or Has true.
 func (f *Follower) Settings() *Settings { return f.settings }
 
 // keepSettings reads the settings again if they are old or lack a topic of a view. After an error
-// no cut may use them.
+// there are no settings, and so no cuts.
 func (f *Follower) keepSettings(v *view) error {
 	now, ids := f.o.Host.Now(), f.settings.topicIDs()
 	isComplete := f.settings != nil && !slices.ContainsFunc(v.names(), func(name string) bool {
 		return ids[name] != idText(v.topics[name].id)
 	})
-	if !isComplete || now.Sub(f.settings.Read).Abs() >= f.reread {
-		err := f.readSettings(now)
-		switch {
-		case err == nil:
-			f.reread = min(rereadFactor*f.o.Host.Now().Sub(now), rereadAtMost)
-		case !isComplete || seam.IsPermanent(err) || now.Sub(f.settings.Read) > staleAfter:
-			return err
-		}
+	if isComplete && now.Sub(f.settings.Read).Abs() < f.reread {
+		return nil
+	}
+	switch err := f.readSettings(now); {
+	case err == nil:
+		f.reread = min(rereadFactor*f.o.Host.Now().Sub(now), rereadAtMost)
+	case !isComplete || seam.IsPermanent(err) || now.Sub(f.settings.Read) > staleAfter:
+		f.settings = nil
+		return err
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ func (f *follower) findCut() error {
 		}
 		c, err := f.source.Cut()
 		if err == nil {
-			f.next.Conflict, err = f.source.Compare(f.next.Content[f.next.Newest()], c)
+			f.next.Conflict, err = f.compare(c)
 		}
 		if err == nil && f.next.Conflict == "" {
 			found = c
@@ -208,9 +208,23 @@ func (f *follower) accept(lead *Status) error {
 		if err != nil || !f.source.Has(c) { // the lead may have dropped it meanwhile
 			continue
 		}
-		if err := f.keep(k.ID, c); err != nil {
+		// The lead has compared it with its own cuts, but may have lost those with its disk.
+		own := *c
+		if f.next.Conflict, err = f.compare(&own); err != nil {
+			f.next.Failure = err.Error()
+			return nil
+		}
+		if f.next.Conflict != "" {
+			return nil
+		}
+		if err := f.keep(k.ID, &own); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// compare returns why a cut must not replace this node's newest one, or nothing.
+func (f *follower) compare(c *backup.Cut) (conflict string, err error) {
+	return f.source.Compare(f.next.Content[f.next.Newest()], c)
 }
