@@ -77,7 +77,7 @@ do the producers.
 - The outage lasts from the power loss to the first write that the promoted cluster acknowledges.
   It excludes the time to decide, the redirection of the clients, and CPU time. The stretched
   clusters need no operator. [Performance](figures.md#standby) has a promotion on real machines.
-- The lost records are those that A acknowledged and the promoted cluster lacks. Their number grows
+- A record is lost if A acknowledged it and the promoted cluster lacks it. The number of those grows
   with the distance, because a cut takes more than ten round trips.
 
 ## Measures

@@ -81,7 +81,7 @@ func sites() *Experiment {
 			"before the failure. The standby in B follows the cluster of one site, with a cut a " +
 			"second. Its outage includes the promotion, the start of its nodes and the first " +
 			"write. It excludes the operator's decision and the redirection of the clients: add " +
-			"your own time for those. Its lost records are those that the promoted cluster lacks.",
+			"your own time for those. A record counts as lost if the promoted cluster lacks it.",
 		scenarios: []scenario{
 			{aFails, "1. Site A loses power"},
 			{bFails, "2. Site B loses power"},

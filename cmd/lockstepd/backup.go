@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -116,9 +115,7 @@ func (o *backupOptions) run(ctx context.Context, opts, controllerOpts []kgo.Opt,
 func tellBackup(m *backup.Manifest, asJSON bool, done, where string, stdout, stderr io.Writer) int {
 	var err error
 	if asJSON {
-		e := json.NewEncoder(stdout)
-		e.SetIndent("", "  ")
-		err = e.Encode(m)
+		err = printJSON(stdout, m)
 	} else {
 		partitions := 0
 		for _, t := range m.Topics {

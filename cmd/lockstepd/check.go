@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -60,9 +59,7 @@ func runCheck(args []string, stdout, stderr io.Writer) int {
 	}
 	f, code := foresee(&options{config: flags.Arg(0), set: *set})
 	if *asJSON {
-		e := json.NewEncoder(stdout)
-		e.SetIndent("", "  ")
-		err = e.Encode(f)
+		err = printJSON(stdout, f)
 	} else {
 		_, err = io.WriteString(stdout, terminal.Fit(f.text(), terminal.Columns(stdout)))
 	}

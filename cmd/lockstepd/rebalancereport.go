@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -143,9 +142,7 @@ func (p *movePrinter) printJSON(r *rebalance.Report, err error) {
 	case p.cancel:
 		out.Status = "cancelled"
 	}
-	e := json.NewEncoder(p.stdout)
-	e.SetIndent("", "  ")
-	p.failed = e.Encode(out)
+	p.failed = printJSON(p.stdout, out)
 }
 
 func (p *movePrinter) printSuccess(r *rebalance.Report) {

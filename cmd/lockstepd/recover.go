@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -81,9 +80,7 @@ func runRecover(args []string, stdout, stderr io.Writer) int {
 	defer printOwnerWarnings(configs[0], stderr)
 	report := o.run(configs[0], voters, func(step string) { fmt.Fprintln(stderr, step) })
 	if *asJSON {
-		e := json.NewEncoder(stdout)
-		e.SetIndent("", "  ")
-		err = e.Encode(report)
+		err = printJSON(stdout, report)
 	} else {
 		_, err = io.WriteString(stdout, terminal.Fit(report.text(), terminal.Columns(stdout)))
 	}

@@ -59,7 +59,7 @@ type standbyNode struct {
 	formatArgs []string // of a container
 }
 
-// newStandbyFlags returns the flags of a command, with those that name the node.
+// newStandbyFlags returns the flags of a command, including the flags that name the node.
 func newStandbyFlags(command, usage string, n *standbyNode, stdout io.Writer) *pflag.FlagSet {
 	flags := pflag.NewFlagSet("lockstepd standby "+command, pflag.ContinueOnError)
 	flags.StringVarP(&n.config, "config", "c", "", "the node's server.properties `file`; default: "+

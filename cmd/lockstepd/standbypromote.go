@@ -183,7 +183,7 @@ func (o *promoteOptions) confirm(p *standby.Promotion, answers io.Reader, stderr
 
 func (o *promoteOptions) tell(p *standby.Promotion, stdout io.Writer) {
 	if o.json {
-		printJSON(stdout, p)
+		_ = printJSON(stdout, p) // the reader may be gone
 		return
 	}
 	fmt.Fprintf(stdout, "promoted node %d to cluster %s, with the source as of %s. The node "+

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -44,7 +43,7 @@ func runStandbyStatus(args []string, stdout, stderr io.Writer) int {
 	}
 	s := newStandbyStatus(r, *maxAge)
 	if *asJSON {
-		printJSON(stdout, s)
+		_ = printJSON(stdout, s) // the reader may be gone
 	} else {
 		s.print(stdout, errors.Is(err, standby.ErrPromoted))
 	}
@@ -52,12 +51,6 @@ func runStandbyStatus(args []string, stdout, stderr io.Writer) int {
 		return exitFailed
 	}
 	return exitOK
-}
-
-func printJSON(stdout io.Writer, v any) {
-	e := json.NewEncoder(stdout)
-	e.SetIndent("", "  ")
-	_ = e.Encode(v) // the reader may be gone
 }
 
 func newStandbyStatus(r *standby.Report, maxAge time.Duration) *standbyStatus {

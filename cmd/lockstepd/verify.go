@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -82,9 +81,7 @@ func concludeVerify(r *verify.Report, o *repairOptions, asJSON bool, stdout, std
 		isWhole = o.repair(r, text, stderr)
 	}
 	if asJSON {
-		e := json.NewEncoder(stdout)
-		e.SetIndent("", "  ")
-		err = e.Encode(r)
+		err = printJSON(stdout, r)
 	}
 	if err != nil {
 		fmt.Fprintf(stderr, "lockstepd: the output is incomplete: %v\n", err)

@@ -47,7 +47,7 @@ func (f *Follower) verify(l *logCopy, lead leadership) error {
 //  2. The source is reset to an older snapshot of its disks.
 //  3. It reaches epoch 5 again, and writes other records at offsets 1 to 3.
 func (f *Follower) verifyLast(k *keptLog, lead leadership) error {
-	own, err := k.log.Last()
+	own, err := k.log.Last(k.copy.next)
 	if err != nil || own.Count == 0 {
 		return err
 	}

@@ -28,7 +28,8 @@ type StoredLog interface {
 	// State creates the log if necessary. It precedes all other calls, and follows each error.
 	State() (LogState, error)
 	// Last returns the header of the source's batch that the log ends with; zero: there is none.
-	Last() (record.Header, error)
+	// end is the End of its State.
+	Last(end int64) (record.Header, error)
 	// Append returns storage.ErrEpochOutOfOrder if the batches cannot follow those of the log.
 	Append(batches []record.Batch) error
 	// SkipTo moves the end over offsets without records.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/admin/seam"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -58,23 +57,16 @@ func (c *Cut) topicsNotIn(other *Cut) (names []string) {
 
 // metadataEnd is the high watermark of the metadata log.
 func (c *cluster) metadataEnd() (int64, error) {
-	req := kmsg.NewPtrDescribeQuorumRequest()
-	req.Topics = []kmsg.DescribeQuorumRequestTopic{{
-		Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}},
-	}}
-	resp, err := request[*kmsg.DescribeQuorumResponse](c, seam.AnyBroker, req)
-	if err == nil {
-		err = kerr.ErrorForCode(resp.ErrorCode)
-	}
+	resp, err := request[*kmsg.DescribeQuorumResponse](c, seam.AnyBroker, seam.QuorumRequest())
 	if err != nil {
 		return 0, err
 	}
-	for _, t := range resp.Topics {
-		for _, p := range t.Partitions {
-			if err := kerr.ErrorForCode(p.ErrorCode); err != nil || p.HighWatermark > 0 {
-				return p.HighWatermark, err
-			}
-		}
+	q, err := seam.QuorumOf(resp, nil)
+	if err != nil {
+		return 0, err
+	}
+	if q.HighWatermark > 0 {
+		return q.HighWatermark, nil
 	}
 	return 0, errors.New("the controller does not know the high watermark of the metadata log yet")
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/raft"
+	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -72,22 +73,12 @@ func readCredentials(ctx context.Context, client *kgo.Client, opts []kgo.Opt) (r
 
 // findController asks for the leader of the quorum, and where it listens.
 func findController(ctx context.Context, client *kgo.Client) (*kmsg.DescribeQuorumResponseTopicPartition, string, error) {
-	req := kmsg.NewPtrDescribeQuorumRequest()
-	topic, part := kmsg.NewDescribeQuorumRequestTopic(), kmsg.NewDescribeQuorumRequestTopicPartition()
-	topic.Topic, topic.Partitions = metadataTopic, append(topic.Partitions, part)
-	req.Topics = append(req.Topics, topic)
-	resp, err := req.RequestWith(ctx, client)
-	if err == nil {
-		err = kerr.ErrorForCode(resp.ErrorCode)
-	}
+	resp, err := seam.QuorumRequest().RequestWith(ctx, client)
 	if err != nil {
 		return nil, "", err
 	}
-	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, "", errors.New("the response lacks the metadata log")
-	}
-	q := &resp.Topics[0].Partitions[0]
-	if err := kerr.ErrorForCode(q.ErrorCode); err != nil {
+	q, err := seam.QuorumOf(resp, nil)
+	if err != nil {
 		return nil, "", err
 	}
 	for _, n := range resp.Nodes {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/internal/admin/rebalance/plan"
+	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -134,27 +135,19 @@ func (r *run) checkAllUp(s *snapshot) error {
 }
 
 func (a *admin) voters() (ids []int32, err error) {
-	req := kmsg.NewPtrDescribeQuorumRequest()
-	req.Topics = []kmsg.DescribeQuorumRequestTopic{{
-		Topic: metadataTopic, Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}},
-	}}
 	err = a.briefly("describing the controller quorum", func() error {
-		got, err := a.client.Request(a.via, req)
+		got, err := a.client.Request(a.via, seam.QuorumRequest())
 		if err != nil {
 			return err
 		}
-		resp := got.(*kmsg.DescribeQuorumResponse)
-		for _, t := range resp.Topics {
-			for _, p := range t.Partitions {
-				if err := errorOf(p.ErrorCode, p.ErrorMessage); err != nil {
-					return err
-				}
-				for _, v := range p.CurrentVoters {
-					ids = append(ids, v.ReplicaID)
-				}
-			}
+		q, err := seam.QuorumOf(got.(*kmsg.DescribeQuorumResponse), errorOf)
+		if err != nil {
+			return err
 		}
-		return errorOf(resp.ErrorCode, resp.ErrorMessage)
+		for _, v := range q.CurrentVoters {
+			ids = append(ids, v.ReplicaID)
+		}
+		return nil
 	})
 	return ids, err
 }

@@ -59,12 +59,8 @@ func (s *storedLog) State() (state backup.LogState, err error) {
 }
 
 // Last implements backup.StoredLog.
-func (s *storedLog) Last() (record.Header, error) {
-	state, err := s.State()
-	if err != nil {
-		return record.Header{}, err
-	}
-	batch, _, _ := s.read(state.End-1, state.End) // the log is empty, or the scrubber will report it
+func (s *storedLog) Last(end int64) (record.Header, error) {
+	batch, _, _ := s.read(end-1, end) // the log is empty, or the scrubber will report it
 	h, err := record.ParseHeader(batch)
 	if err != nil || h.IsLegacy() || h.MaxTimestamp == gapTime {
 		return record.Header{}, s.failed()
@@ -81,7 +77,7 @@ func (s *storedLog) read(from, end int64) (content []byte, validEnd int64, err e
 				return
 			}
 			read.Gather(func(b []byte, err error) {
-				content, validEnd = slices.Clone(b), l.ValidUpTo(from, end)
+				content, validEnd = b, l.ValidUpTo(from, end)
 				read.Release()
 				done(err)
 			})
@@ -98,16 +94,12 @@ func (s *storedLog) read(from, end int64) (content []byte, validEnd int64, err e
 
 // Append implements backup.StoredLog.
 func (s *storedLog) Append(batches []record.Batch) error {
-	size := int64(0)
-	for _, b := range batches {
-		size += int64(len(b))
-	}
-	if err := s.admit(size); err != nil {
+	if err := s.admit(sizeOf(batches)); err != nil {
 		return err
 	}
 	for some := range slices.Chunk(batches, batchesAtOnce) {
 		err := s.with(func(l *storage.Log, done func(error)) {
-			s.grown[s.key], size = s.grown[s.key]+size, 0
+			s.grown[s.key] += sizeOf(some)
 			appendAll(l, some, done)
 		})
 		if err != nil {
@@ -115,6 +107,13 @@ func (s *storedLog) Append(batches []record.Batch) error {
 		}
 	}
 	return nil
+}
+
+func sizeOf(batches []record.Batch) (size int64) {
+	for _, b := range batches {
+		size += int64(len(b))
+	}
+	return size
 }
 
 // appendAll calls done when the batches are durable. It may have appended some before an error.

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -85,23 +86,13 @@ func (t quorumTool) activeController(cluster *kmsg.DescribeClusterResponse) (*kg
 func describeQuorum(
 	ctx context.Context, client *kgo.Client,
 ) (*quorumState, []kmsg.DescribeQuorumResponseNode, error) {
-	req := kmsg.NewPtrDescribeQuorumRequest()
-	req.Topics = []kmsg.DescribeQuorumRequestTopic{{
-		Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}},
-	}}
-	raw, err := requestAnySeed(ctx, client, req)
+	raw, err := requestAnySeed(ctx, client, seam.QuorumRequest())
 	if err != nil {
 		return nil, nil, err
 	}
 	resp := raw.(*kmsg.DescribeQuorumResponse)
-	if err := responseError(resp.ErrorCode, resp.ErrorMessage); err != nil {
-		return nil, nil, err
-	}
-	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, nil, errors.New("the DescribeQuorum response lacks the metadata partition")
-	}
-	q := &resp.Topics[0].Partitions[0]
-	return q, resp.Nodes, responseError(q.ErrorCode, q.ErrorMessage)
+	q, err := seam.QuorumOf(resp, responseError)
+	return q, resp.Nodes, err
 }
 
 func (t quorumTool) printStatus(
