@@ -188,7 +188,7 @@ func (y *syncer) maybeWriteBack() {
 
 func (y *syncer) writeBack() {
 	l := y.log
-	l.upkeep.queue("write back", y.syncWritten, func(error) {
+	l.upkeep.queueAs(passing, "write back", y.syncWritten, func(error) {
 		y.writingBack, y.steadyUntil = false, l.env.Loop.Now().Add(writeBackDelay)
 	})
 }
@@ -202,7 +202,7 @@ func (y *syncer) armFlush() {
 	y.flushTimer = l.env.Loop.AfterFunc(config.Duration(l.config.FlushMs, time.Millisecond), func() {
 		y.flushTimer = nil
 		if l.down() == nil {
-			l.upkeep.queue("flush", y.syncWritten, nil)
+			l.upkeep.queueAs(passing, "flush", y.syncWritten, nil)
 		}
 	})
 }

@@ -18,7 +18,8 @@ func (r *retention) deleteAtOnce(start int64, gone []*segment, done func(error))
 		return
 	}
 	f.running++
-	remove := func(next func(error)) { r.deleteBelow(start, gone, next) }
+	proceed := func(next func(error)) { next(nil) }
+	remove := func(next func(error)) { r.deleteBelow(start, gone, proceed, next) }
 	end := func(err error) {
 		l.fail("delete segments", err)
 		done(offlineIf(err))

@@ -29,7 +29,7 @@ func (y *syncer) syncStart() {
 		return
 	}
 	y.syncingStart = true
-	l.upkeep.queue("sync log start", y.syncWritten, func(err error) {
+	l.upkeep.queueAs(passing, "sync log start", y.syncWritten, func(err error) {
 		if y.syncingStart = false; err == nil { // an error fails the log
 			y.syncStart()
 		}

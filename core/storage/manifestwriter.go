@@ -163,8 +163,8 @@ func (w *manifestWriter) saveSoon() {
 		case l.isFull(): // the reserve is for the writes that free space
 			l.env.Loop.AfterFunc(fullDiskDelay, w.saveSoon)
 		default:
-			l.upkeep.queue("manifest", func(next func(error)) { w.isDue = false; w.save(next) },
-				func(error) { done() })
+			save := func(next func(error)) { w.isDue = false; w.save(next) }
+			l.upkeep.queueAs(passing, "manifest", save, func(error) { done() })
 			return
 		}
 		w.isDue = false

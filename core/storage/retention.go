@@ -152,11 +152,11 @@ func (r *retention) queueDeletion(start int64, gone []*segment, done func(error)
 	l := r.log
 	remove := func(next func(error)) {
 		steps(next, l.saveTieredStart, l.manifest.save,
-			func(next func(error)) { r.deleteBelow(start, gone, next) },
+			func(next func(error)) { r.deleteBelow(start, gone, l.upkeep.yield, next) },
 			l.manifest.saveIfRoom) // until then a segment that returns would pass for the log's own
 	}
 	l.pipeline.queueTask("delete segments", func(next func(error)) { // behind the roll, which has the active segment settled first
-		l.upkeep.queue("delete segments", remove, done)
+		l.upkeep.queueAs(deleting, "delete segments", remove, done)
 		next(nil)
 	}, func(err error) {
 		if err != nil {
@@ -213,8 +213,10 @@ func (r *retention) storedOf(gone []*segment) []*segment {
 // deleteBelow removes what is left of segments that the log has done without since. The oldest go first, so that a crash leaves no gap.
 //
 // They were settled before: of a file whose removal a loss of power undoes, all must be there, or the next segment would seem to
-// come after a gap.
-func (r *retention) deleteBelow(start int64, gone []*segment, done func(error)) {
+// come after a gap. afterEach runs after each segment.
+func (r *retention) deleteBelow(
+	start int64, gone []*segment, afterEach func(next func(error)), done func(error),
+) {
 	l := r.log
 	for _, g := range gone {
 		g.removed = true
@@ -225,8 +227,11 @@ func (r *retention) deleteBelow(start int64, gone []*segment, done func(error)) 
 		l.manifest.saveSoon() // a full disk skips saveIfRoom, and deleteAtOnce must not call it
 		done(err)
 	}
+	removeOne := func(i int, next func(error)) {
+		steps(next, func(next func(error)) { l.removeSegments(gone[i:i+1], next) }, afterEach)
+	}
 	steps(end,
-		func(next func(error)) { l.removeSegments(gone, next) },
+		func(next func(error)) { sequence(len(gone), removeOne, next) },
 		func(next func(error)) {
 			l.snapshots.remove(func(at int64) bool { return at < start }, next)
 		})

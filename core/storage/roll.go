@@ -52,7 +52,8 @@ func (r *roller) roll() {
 	r.unsettled = append(r.unsettled, settling{old, seg.base, snapshot != nil})
 	l.pipeline.queueTask("roll", func(done func(error)) {
 		r.openNext(seg, func(err error) {
-			l.upkeep.queue("settle", func(done func(error)) { r.settle(old, seg, snapshot, done) }, nil)
+			settle := func(done func(error)) { r.settle(old, seg, snapshot, done) }
+			l.upkeep.queueAs(passing, "settle", settle, nil)
 			l.upkeep.catchUp(func() { done(err) })
 		})
 	}, nil)

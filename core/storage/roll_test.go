@@ -61,6 +61,41 @@ func TestAppendsGoOnWhileRetentionDeletes(t *testing.T) {
 	n.run("retention", &deleted)
 }
 
+// A deletion takes an fsync for each segment. Meanwhile the log rolls more often than mostBehind.
+func TestRollsDoNotWaitForALongDeletion(t *testing.T) {
+	const old, mostSyncs = 100, 20
+	n := newSlowNode(t, 1)
+	c := smallConfig()
+	c.RetentionMs, c.RetentionBytes = -1, 1000
+	l := n.open(n.options(c))
+	for range 2 * old {
+		n.append(l, batch(0, 0, 1, 600, 0), 0)
+	}
+	n.settle(l)
+	pending := 0
+	for i := range 6 * mostBehind {
+		l.SetHighWatermark(l.LogEndOffset())
+		pending++
+		l.DeleteOldSegments(func(err error) {
+			if pending--; err != nil {
+				t.Error(err)
+			}
+		})
+		begin := n.loop.Now()
+		n.append(l, batch(0, 0, 1, 600, 0), 0)
+		if took := n.loop.Now().Sub(begin); took > mostSyncs*slowSync {
+			t.Fatalf("append %d waited for %d fsyncs", i, took/slowSync)
+		}
+		if got := len(l.roller.unsettled); got > mostBehind+2 {
+			t.Fatalf("%d segments are not settled after append %d", got, i)
+		}
+	}
+	n.settle(l)
+	if pending > 0 || len(l.retention.leaving) > 0 {
+		t.Errorf("%d deletions and %d segments are left", pending, len(l.retention.leaving))
+	}
+}
+
 // What is flushed is behind segments that are not settled: all of them must be durable, with their names, before the answer.
 func TestAFlushCoversTheSegmentsBefore(t *testing.T) {
 	for _, everyAppend := range []bool{false, true} {

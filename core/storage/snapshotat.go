@@ -23,7 +23,7 @@ func (f *snapshotFiles) lookUp(offset int64, done func([]byte, error)) {
 		return
 	}
 	// As a task of upkeep it runs at no time at which a truncation or a roll changes the snapshots.
-	l.upkeep.queue("producer snapshot", func(next func(error)) {
+	l.upkeep.queueAs(passing, "producer snapshot", func(next func(error)) {
 		s.read(func(err error) {
 			if !s.isWanted() && errors.Is(err, ErrOffline) {
 				err = nil // the log was closed, which is no failure of its disk

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
@@ -10,13 +11,13 @@ import (
 
 // upkeep is what a log does on its disk behind its appends: it settles segments, writes back what the active one
 // has, deletes old segments and puts compacted ones in their place. One task runs at a time, in order; appends
-// are written and answered meanwhile.
+// are written and answered meanwhile. Only a deletion lets later tasks pass: see yield.
 //
 // A task of the pipeline that changes the same files runs alone: it waits until upkeep has nothing left to do,
 // and no task of upkeep begins before it ends.
 type upkeep struct {
 	log    *Log
-	tasks  []task
+	tasks  []upkeepTask
 	busy   bool
 	woken  bool   // pump runs at the end of this turn, or later
 	alone  bool   // a task of the pipeline runs alone
@@ -24,8 +25,23 @@ type upkeep struct {
 	behind func() // runs when few tasks wait again; nil: nothing waits for that
 }
 
+type upkeepTask struct {
+	task
+	kind upkeepKind
+}
+
+// upkeepKind is the order of a task relative to the deletions of old segments.
+type upkeepKind int8
+
+const (
+	ordered  upkeepKind = iota // begins after all earlier deletions have ended
+	passing                    // needs neither the files of deleted segments nor their absence
+	deleting                   // is a deletion
+)
+
 // mostBehind is how many tasks may wait before appends wait for them: a log that rolls faster than its disk settles segments would
-// have ever more to recover, and to close.
+// have ever more to recover, and to close. Deletions do not count, because yield deletes a segment
+// for each task that passes.
 const mostBehind = 16
 
 // catchUp calls done when few tasks wait.
@@ -38,16 +54,30 @@ func (u *upkeep) catchUp(done func()) {
 
 func (u *upkeep) tellWhoWaits() {
 	most := u.log.env.Buggify.Threshold("storage/upkeep-behind", mostBehind)
-	if done := u.behind; done != nil && len(u.tasks) <= most {
+	if done := u.behind; done != nil && u.backlog() <= most {
 		u.behind = nil
 		done()
 	}
 }
 
+// backlog counts the waiting tasks other than deletions.
+func (u *upkeep) backlog() (n int) {
+	for _, t := range u.tasks {
+		if t.kind != deleting {
+			n++
+		}
+	}
+	return n
+}
+
 // queue puts a task behind those that wait.
 func (u *upkeep) queue(what string, run func(done func(error)), done func(error)) {
+	u.queueAs(ordered, what, run, done)
+}
+
+func (u *upkeep) queueAs(kind upkeepKind, what string, run func(func(error)), done func(error)) {
 	u.log.settled = false
-	u.tasks = append(u.tasks, task{what: what, run: run, done: done})
+	u.tasks = append(u.tasks, upkeepTask{task{what: what, run: run, done: done}, kind})
 	if u.log.failure != nil {
 		u.abort(ErrOffline)
 		return
@@ -91,7 +121,7 @@ func (u *upkeep) pump() {
 
 func (u *upkeep) start() {
 	l, t := u.log, u.tasks[0]
-	u.tasks[0] = task{}
+	u.tasks[0] = upkeepTask{}
 	u.tasks = u.tasks[1:]
 	u.busy = true
 	t.run(func(err error) {
@@ -102,6 +132,34 @@ func (u *upkeep) start() {
 		}
 		u.wake()
 		u.tellWhoWaits()
+	})
+}
+
+// yield lets the next task pass the running deletion and the queued ones, if a roll waits for
+// upkeep. A deletion calls it after each segment. On a full disk the deletion comes first.
+//
+// Counter-example without it:
+//  1. Retention deletes 300 segments, with an fsync for each.
+//  2. The log rolls more than mostBehind times meanwhile, so its appends wait for all the rest.
+//  3. A follower does not fetch while it waits, and leaves the ISR of each partition of its leader.
+func (u *upkeep) yield(resume func(error)) {
+	l := u.log
+	l.assert(u.busy, "upkeep yields without a running task")
+	i := slices.IndexFunc(u.tasks, func(t upkeepTask) bool { return t.kind != deleting })
+	if u.behind == nil || i < 0 || u.tasks[i].kind != passing || l.failure != nil || l.isFull() {
+		resume(nil)
+		return
+	}
+	t := u.tasks[i]
+	u.tasks = slices.Delete(u.tasks, i, i+1)
+	t.run(func(err error) {
+		l.fail(t.what, err)
+		err = cmp.Or(l.failure, err)
+		if t.done != nil {
+			t.done(offlineIf(err))
+		}
+		u.tellWhoWaits()
+		resume(err)
 	})
 }
 
