@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
@@ -19,12 +18,6 @@ type replicaOf struct {
 	broker    int32
 }
 
-// fetcherOf names the fetcher that copies all of a leader's partitions to a follower.
-type fetcherOf struct{ follower, leader int32 }
-
-// afterBacklog is the time that a follower gets to fetch, from the last look that saw its backlog.
-const afterBacklog = time.Second
-
 // pace is how a replica follows its leader from look to look.
 type pace struct {
 	seen        scheduler.Instant
@@ -35,8 +28,7 @@ type pace struct {
 	// keptUp is since when the replica had, at each look, all that the leader had accepted at the
 	// look before.
 	keptUp scheduler.Instant
-	// fetched is up to where the replica had accepted records at the last look.
-	fetched int64
+	writes writes
 }
 
 // observePaces looks at the healthy replicas of a partition, also outside an ISR that flaps. A
@@ -54,9 +46,7 @@ func (a *Checker) observePaces(p *metadata.Partition, leader *replica.Partition)
 		}
 		key, end := replicaOf{p.Key(), id}, r.Log().LogEndOffset()
 		x, isInSync := a.paces[key], slices.Contains(p.ISR, id)
-		if x.seen == a.last && id != p.Leader && x.end < end && end < x.fetched {
-			a.backlogs[fetcherOf{id, p.Leader}] = a.now
-		}
+		writes := a.observeWrites(p, id, r.Log(), x)
 		switch {
 		case x.seen != a.last || x.leaderEpoch != p.LeaderEpoch:
 			x.keptUp = a.now.Add(a.bounds.replication()) // it may have to find the leader first
@@ -68,7 +58,7 @@ func (a *Checker) observePaces(p *metadata.Partition, leader *replica.Partition)
 		case isInSync && id != p.Leader && accepted > x.accepted && a.hasKeptUp(x, a.now):
 			a.Ledger.Compare(judge.A8) // the leader has not dropped it since the last look
 		}
-		a.paces[key] = pace{a.now, p.LeaderEpoch, end, accepted, x.keptUp, r.Log().NextOffset()}
+		a.paces[key] = pace{a.now, p.LeaderEpoch, end, accepted, x.keptUp, writes}
 	}
 }
 
