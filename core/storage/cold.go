@@ -127,8 +127,8 @@ func (c *coldRead) seek() {
 
 // writtenSize is up to where a segment's bytes are on disk.
 func (l *Log) writtenSize(g *segment) int64 {
-	if i := l.recent.find(l.fetchable); i >= 0 && l.recent.at(i).seg == g {
-		return int64(l.recent.at(i).pos)
+	if e := l.recent.firstUnwritten(l.fetchable); e != nil && e.seg == g {
+		return int64(e.pos)
 	}
 	return g.size
 }

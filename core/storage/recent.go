@@ -212,6 +212,18 @@ func (r *recent) find(offset int64) int {
 	return -1
 }
 
+// firstUnwritten returns the first batch that does not end by fetchable, or nil. The ring has all
+// such batches, so an offset before its first one lies in a gap that compaction left.
+func (r *recent) firstUnwritten(fetchable int64) *recentBatch {
+	if r.n > 0 && fetchable < r.at(0).base {
+		return r.at(0)
+	}
+	if i := r.find(fetchable); i >= 0 {
+		return r.at(i)
+	}
+	return nil
+}
+
 // forgetBelow drops the batches that begin below offset.
 func (r *recent) forgetBelow(offset int64) {
 	for r.n > 0 && r.at(0).base < offset {

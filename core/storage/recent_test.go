@@ -3,6 +3,7 @@ package storage
 import (
 	"testing"
 
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/network"
 )
 
@@ -36,5 +37,18 @@ func TestLogsShareTheMemoryOfTheirUncommittedBatches(t *testing.T) {
 	}
 	if held != 0 || all.bytes != 0 {
 		t.Errorf("%d frames and %d bytes are left", held, all.bytes)
+	}
+}
+
+func TestUnwrittenBatchesAfterAGapAreNotOnDisk(t *testing.T) {
+	g := &segment{size: 500}
+	l := &Log{fetchable: 13}
+	l.recent.pushStored(&record.Header{BaseOffset: 12}, g, 0)
+	l.recent.pushStored(&record.Header{BaseOffset: 20}, g, 141)
+	for _, state := range []string{"remembered", "forgotten"} {
+		if size := l.writtenSize(g); size != 141 {
+			t.Errorf("the last written batch is %s: %d bytes count as written, want 141", state, size)
+		}
+		l.recent.forget(1, l.fetchable)
 	}
 }
