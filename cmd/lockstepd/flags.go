@@ -23,6 +23,7 @@ const firstPort = 9092 // of --dev
 const usage = `Lockstep is a Kafka-compatible broker.
 
 Usage: lockstepd [flags]
+       lockstepd status [--bootstrap-server HOST:PORT] [--watch]
        lockstepd format -c FILE -t ID [-s | -I VOTERS | -N]
        lockstepd check FILE
        lockstepd verify DIR...

@@ -49,6 +49,7 @@ func TestAFullFileSystemIsWaitedFor(t *testing.T) {
 	if ends, err := kadm.NewClient(client).ListEndOffsets(deadline(t), topic); err != nil || ends.Error() != nil {
 		t.Errorf("a full broker is asked for its offsets: %v, %v", err, ends.Error())
 	}
+	awaitStatus(t, statusArgs(p.addr()), exitFailed, "lockstep-data of broker 1 is full")
 	resize("256m")
 	p.awaitLog("has space again")
 	w.awaitProgressEverywhere(10)

@@ -64,6 +64,8 @@ func TestABrokerGoesOnWhenOneOfItsDisksIsGone(t *testing.T) {
 
 	unplug()
 	victim.awaitLog("a log directory and its partitions are offline")
+	awaitStatus(t, statusArgs(seeds[1]), exitFailed, "more-data of broker 1 is offline",
+		"cause broker 1 has an offline disk")
 	var offline []int32
 	eventually(t, "half of the replicas of node 1 are offline", func() bool {
 		topics, err := admin.ListTopics(deadline(t), topic)

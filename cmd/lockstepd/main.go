@@ -30,7 +30,7 @@ const (
 var commands = map[string]func(args []string, stdout, stderr io.Writer) int{
 	"format": runFormat, "check": runCheck, "recover": runRecover, "backup": runBackup, "restore": runRestore, "reload": runReload, "container": runContainer, "certificates": runCertificates, "random-uuid": runRandomUUID,
 	"rebalance": runRebalance, "decommission": runDecommission, "verify": runVerify,
-	"standby": runStandby,
+	"standby": runStandby, "status": runStatus,
 }
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }

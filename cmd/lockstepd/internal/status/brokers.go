@@ -1,0 +1,81 @@
+package status
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// visit reads what only a broker itself knows.
+func (s *survey) visit(b *Broker) {
+	b.Disks = []Disk{}
+	link, err := s.probe(b)
+	switch b.failure = err; {
+	case err != nil && b.isFenced:
+		b.State = Down
+	case err != nil:
+		b.State = Unreachable
+	case b.isFenced:
+		b.State = Fenced
+	default:
+		b.State = Up
+	}
+	if b.State == Up {
+		s.mu.Lock()
+		s.links[b.ID] = link
+		s.mu.Unlock()
+		s.readGroups(b, link)
+	}
+	if err == nil { // last, because a disk that hangs blocks the connection
+		s.readDisks(b, link)
+	}
+}
+
+func (s *survey) probe(b *Broker) (*connection, error) {
+	if b.Address == "" {
+		return nil, errors.New("its address is unknown")
+	}
+	link, err := s.connect(s.ctx, b.Address)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := listBrokers(link)
+	if err != nil {
+		return nil, err
+	}
+	if other := textOf(resp.ClusterID); other != "" && other != s.Cluster {
+		return nil, fmt.Errorf("%s belongs to cluster %s", b.Address, other)
+	}
+	return link, nil
+}
+
+func (s *survey) readDisks(b *Broker, link *connection) {
+	resp, err := request[*kmsg.DescribeLogDirsResponse](link, kmsg.NewPtrDescribeLogDirsRequest())
+	if err == nil {
+		err = kerr.ErrorForCode(resp.ErrorCode)
+	}
+	if errors.Is(err, errTimeout) {
+		b.diskFailure = err
+		return
+	}
+	if err != nil {
+		s.skip("disks", err)
+		return
+	}
+	b.sizes = map[partitionID]int64{}
+	for _, d := range resp.Dirs {
+		b.Disks = append(b.Disks, Disk{
+			Path: d.Dir, IsOffline: d.ErrorCode != 0, IsCordoned: d.IsCordoned,
+			Total: d.TotalBytes, Free: d.UsableBytes,
+		})
+		for _, t := range d.Topics {
+			for _, p := range t.Partitions {
+				if !p.IsFuture {
+					b.sizes[partitionID{t.Topic, p.Partition}] = p.Size
+				}
+			}
+		}
+	}
+}
