@@ -21,6 +21,8 @@ from urllib.parse import quote, unquote, urlsplit
 HERE = Path(__file__).resolve().parent
 INDEX = "docs/README.md"
 PLAYGROUND = "playground.html"
+# The sidebar shows only the first page of this task, until a reader opens it.
+FOLDED_TASK = "For contributors"
 LANGUAGES = {
     ".go": "go", ".java": "java", ".json": "json", ".patch": "diff", ".py": "python",
     ".ts": "typescript", ".tsx": "typescript", ".xml": "xml", ".yaml": "yaml", ".yml": "yaml",
@@ -108,7 +110,10 @@ def summary(tasks: dict[str, list[tuple[str, str]]]) -> str:
     """Returns mdBook's table of contents. The web UI later replaces the playground's page."""
     lines = ["[Overview](README.md)", f"[All pages]({INDEX})", "[Playground](playground.md)"]
     for task, pages in tasks.items():
-        lines += ["", f"# {task}", "", *(f"- [{title}]({page})" for title, page in pages)]
+        items = [f"- [{title}]({page})" for title, page in pages]
+        if task == FOLDED_TASK:
+            items[1:] = ["  " + item for item in items[1:]]
+        lines += ["", f"# {task}", "", *items]
     return "# Summary\n\n" + "\n".join(lines) + "\n"
 
 

@@ -35,6 +35,29 @@ test("the search finds a key, and leads to its page", async (t) => {
   await tab.locator("main mark", { hasText: "min.insync.replicas" }).first().waitFor();
 });
 
+for (const [query, pages] of [
+  ["quickstart", /quickstart/],
+  ["quick start", /quickstart/],
+  ["create topic", /quickstart/],
+  ["consumer lag", /quickstart|tools/],
+  ["read messages", /quickstart|tools/],
+  ["ssl", /security/],
+]) {
+  test(`a search for "${query}" finds its page first`, async (t) => {
+    const tab = await open(t, "docs/install.html?search=" + encodeURIComponent(query));
+    assert.match(await tab.locator("#mdbook-searchresults a").first().getAttribute("href"), pages);
+  });
+}
+
+test("the sidebar shows the pages for contributors only to them", async (t) => {
+  const tab = await open(t, "docs/install.html");
+  const link = (name) => tab.locator("#mdbook-sidebar").getByRole("link", { name, exact: true });
+  await link("Contributing").waitFor();
+  assert.ok(!(await link("Checkers").isVisible()));
+  await link("Contributing").click();
+  await link("Checkers").waitFor();
+});
+
 test("a link into the source shows the file, which links back", async (t) => {
   const tab = await open(t, "docs/architecture.html");
   await tab.locator("main a[href$='.go.html']").first().click();

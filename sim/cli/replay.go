@@ -187,6 +187,16 @@ func (o *outcome) print(out io.Writer, r *sim.Result, linkLine string) {
 	}
 	if told := r.ToldClients(); told != "" {
 		fmt.Fprintln(out, told)
+	} else if r.Verdict() == sim.Passed && len(r.Lost) > 0 {
+		lost := int64(0)
+		for _, n := range r.Lost {
+			lost += n
+		}
+		fmt.Fprintf(out, "%s acknowledged, %d of them lost\n", sim.Count(r.Stats.Acked, "record"), lost)
+	}
+	if len(r.Violations) > 0 && r.Schedule.Options.Settle == 0 &&
+		strings.Contains(o.Reason, "after the heal") {
+		fmt.Fprintln(out, `the cluster had no time to recover: add a line such as "settle 90s"`)
 	}
 	if o.Surprise != "" {
 		fmt.Fprintf(out, "unexpected: %s\n", o.Surprise)

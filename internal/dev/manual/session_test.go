@@ -22,6 +22,8 @@ const (
 	patience  = 5 * time.Minute
 )
 
+var seedsFlag = regexp.MustCompile(`--seeds \d+`)
+
 // session runs commands as a reader of the README would, in the repository's root.
 type session struct {
 	owner *testing.T // stops the daemon when it ends
@@ -51,11 +53,11 @@ func (s *session) run(t *testing.T, command string) string {
 		return s.shell(t, "make -n test", 0)
 	case command == "make run":
 		recipe := s.shell(t, "make -n --no-print-directory run", 0)
-		return s.shell(t, regexp.MustCompile(`--seeds \d+`).ReplaceAllString(recipe, "--seeds 3"), 0)
+		return s.shell(t, seedsFlag.ReplaceAllString(recipe, "--seeds 3"), 0)
 	case strings.HasPrefix(command, "lockstepd --dev "):
 		return s.startDaemon(t, strings.Fields(command)[1:])
 	case strings.HasPrefix(command, "lockstep experiment "):
-		return s.shell(t, command+" --seeds 2", 0)
+		return s.shell(t, seedsFlag.ReplaceAllString(command, "--seeds 2"), 0)
 	case strings.HasPrefix(command, "lockstep explain "), strings.Contains(command, " --strict "):
 		return s.shell(t, command, 1) // a violation
 	case strings.Contains(command, "kcat "):
