@@ -3,11 +3,15 @@ package manual
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/lockstep/lockstep/internal/base/release"
 )
+
+// earlierRelease matches a version and its commit in the table of docs/upgrades.md.
+var earlierRelease = regexp.MustCompile(`(?m)^\| ([\d.]+) \| ([0-9a-f]+) \| \d+ \|$`)
 
 func TestEveryPlaceHasTheSameVersion(t *testing.T) {
 	for file, pattern := range map[string]string{
@@ -47,8 +51,7 @@ func checkVersions(t *testing.T, s *session) {
 }
 
 func TestUpgradeTestsUseTheReleasesOfTheManual(t *testing.T) {
-	row := regexp.MustCompile(`(?m)^\| ([\d.]+) \| ([0-9a-f]+) \| \d+ \|$`)
-	rows := row.FindAllStringSubmatch(read(t, "docs/upgrades.md"), -1)
+	rows := earlierRelease.FindAllStringSubmatch(read(t, "docs/upgrades.md"), -1)
 	if len(rows) == 0 {
 		t.Fatal("docs/upgrades.md has no table of versions")
 	}
@@ -59,5 +62,45 @@ func TestUpgradeTestsUseTheReleasesOfTheManual(t *testing.T) {
 	}
 	if newest := rows[0][2]; !strings.Contains(read(t, "scripts/apidiff"), "\nreleased="+newest+"\n") {
 		t.Errorf("scripts/apidiff does not compare with the last release, %s", newest)
+	}
+}
+
+// namedReleases returns the version numbers and commits of earlier releases that text names.
+func namedReleases(upgrades, text string) (named []string) {
+	for _, m := range earlierRelease.FindAllStringSubmatch(upgrades, -1) {
+		name := regexp.MustCompile(`(?:^|[^\w.])(v?` + regexp.QuoteMeta(m[1]) + `|` + m[2] + `)\b`)
+		if found := name.FindStringSubmatch(text); found != nil {
+			named = append(named, found[1])
+		}
+	}
+	return named
+}
+
+func TestOnlyUpgradesNamesEarlierReleases(t *testing.T) {
+	// The last three list upgrade tests, or compare with the last release.
+	exempt := []string{
+		"docs/upgrades.md", "docs/COMPATIBILITY.md", "docs/figures.md", "docs/evidence.md",
+	}
+	upgrades := read(t, "docs/upgrades.md")
+	if len(namedReleases(upgrades, upgrades)) == 0 {
+		t.Fatal("docs/upgrades.md has no table of versions")
+	}
+	for _, page := range docsPages(t) {
+		if slices.Contains(exempt, page) {
+			continue
+		}
+		for _, name := range namedReleases(upgrades, read(t, page)) {
+			t.Errorf("%s names the release %s: move that remark to docs/upgrades.md", page, name)
+		}
+	}
+}
+
+func TestNamedReleasesAreFound(t *testing.T) {
+	const upgrades = "| 1.4.0 | this tree | 2 |\n| 1.3.0 | c0ffee3 | 2 |\n" +
+		"| 1.2.0 | c0ffee2 | 1 |\n| 1.1.0 | c0ffee1 | 1 |\n"
+	const text = "1.4.0, Kafka 11.1.0, 10.1.1.0 and build c0ffee2 differ from versions before 1.3.0."
+	got, want := fmt.Sprint(namedReleases(upgrades, text)), "[1.3.0 c0ffee2]"
+	if got != want {
+		t.Errorf("named releases: %s, want %s", got, want)
 	}
 }

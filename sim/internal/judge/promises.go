@@ -148,8 +148,9 @@ func Promises() []Promise {
 				"A single replica rebuilds a corrupt derived file, and " +
 				"reports a hole",
 			Limits: "The limits of P8 apply. A node cannot notice a change of a file that no " +
-				"manifest describes: it was changing, empty or seconds old at a crash, or Apache " +
-				"Kafka or an older release wrote it. A clock error of up to twice " +
+				"manifest describes: it was changing, empty or seconds old at a crash, or a " +
+				"broker without manifests, such as Apache Kafka, wrote it. " +
+				"A clock error of up to twice " +
 				"`clock.max.skew.ms` takes effect in the timestamps that brokers write, and in " +
 				"the expiry of offsets, transactions and tokens.",
 		},
