@@ -3,30 +3,31 @@ package scoreboard
 // finding is something that was looked at record by record.
 type finding struct {
 	title, text string
-	recording   string // in sim/testdata/live
-	// onlyOn is the commit that replays the recording as it happened. If it is empty, this build
-	// does, and a test of the timeline checks that.
-	onlyOn string
+	// recording is in sim/testdata/live. It must replay on this build as it happened.
+	recording string
+	// A finding without a recording names the client and the seed of an outage that showed it.
+	client string
+	seed   int
 }
 
 var findings = []finding{{
 	title: "All: a consumer waits for a machine that has lost power",
 	text: `A machine without power closes no connection. A consumer with a fetch in flight sends nothing more,
 so it does not notice the failure, even when the machine is back. It reads nothing from that broker
-until its request times out: 30 seconds with most clients, 60 with librdkafka. In the recording a
-Java consumer waits 28 seconds. A killed process on a running machine causes no such wait.
+until its request times out: 30 seconds with most clients, 60 with librdkafka. In one outage a
+Java consumer waited 28 seconds. A killed process on a running machine causes no such wait.
 
 A shorter timeout helps: ` + "`request.timeout.ms`" + `, or librdkafka's ` + "`socket.timeout.ms`" + `.`,
-	recording: "a-reader-waits-for-a-dead-machine",
-	onlyOn:    "03121819",
+	client: "Java",
+	seed:   284,
 }, {
 	title: "librdkafka: an idempotent producer may duplicate records",
 	text: `A broker writes a record and stops before it responds. The next leader rejects the retry, because
 too few replicas are in sync. librdkafka concludes that the record was not written. If another
 partition then needs a new producer epoch, all queued records get new sequence numbers, and brokers
 cannot deduplicate them. This happened in one of 300 outages, to three records.`,
-	recording: "librdkafka-writes-twice",
-	onlyOn:    "03121819",
+	client: "librdkafka",
+	seed:   226,
 }, {
 	title: "kafkajs: an idempotent producer loses acknowledged records if sends overlap",
 	text: `A program calls ` + "`send`" + ` before an earlier ` + "`send`" + ` to the partition has completed. A
@@ -46,12 +47,12 @@ sequence number.`,
 	text: `When brokers return, kafkajs may mistake one broker's connection for another's. It then finds no
 record for that broker, sends an empty request, and reports the records as written when the response
 arrives. This lasts until it refreshes its metadata after ` + "`metadataMaxAge`" + `, five minutes by
-default. In the recording two brokers die one after the other. From 12.8 seconds on all requests
-are empty, and 262 records are lost.
+default. In one outage two brokers died one after the other. After their return all requests
+were empty, and 262 records were lost.
 
 A program can detect it: ` + "`send`" + ` returns an empty list.`,
-	recording: "kafkajs-sends-nothing",
-	onlyOn:    "ec131f77",
+	client: "kafkajs",
+	seed:   32,
 }, {
 	title: "kafka-go: `ReadMessage` skips a record whose commit fails",
 	text: `In a consumer group ` + "`ReadMessage`" + ` commits a record's offset before it returns the record.
@@ -59,14 +60,14 @@ When the commit fails, as it does while the group has no coordinator, the progra
 and not the record, and the next call returns the next record. The library's documentation
 recommends ` + "`FetchMessage`" + ` and ` + "`CommitMessages`" + ` for more control. With these no record
 was skipped.`,
-	recording: "kafka-go-passes-over",
-	onlyOn:    "e1dba94d",
+	client: "kafka-go",
+	seed:   9,
 }, {
 	title: "kafka-go: a consumer waits for its own old session",
 	text: `After its group coordinator has died, a consumer rejoins as a new member. The coordinator still has
 the old member, and waits until its session expires: ` + "`SessionTimeout`" + `, 30 seconds by
-default. The consumer reads nothing meanwhile. In the same recording as above it sends JoinGroup at
-24 seconds, and gets the response at 51.`,
-	recording: "kafka-go-passes-over",
-	onlyOn:    "e1dba94d",
+default. The consumer reads nothing meanwhile. In one outage it waited 27 seconds for the response
+to its JoinGroup.`,
+	client: "kafka-go",
+	seed:   9,
 }}

@@ -106,10 +106,10 @@ func (r *Summary) Page() string {
 	b.WriteString(pageFindings)
 	for _, f := range findings {
 		fmt.Fprintf(&b, "\n### %s\n\n%s\n\n", f.title, f.text)
-		if file := "sim/testdata/live/" + f.recording + ".txt"; f.onlyOn == "" {
-			fmt.Fprintf(&b, "    $ lockstep explain %s\n", file)
+		if f.recording != "" {
+			fmt.Fprintf(&b, "    $ lockstep explain sim/testdata/live/%s.txt\n", f.recording)
 		} else {
-			fmt.Fprintf(&b, "[The recording](../%s) needs build %s.\n", file, f.onlyOn)
+			fmt.Fprintf(&b, outageCommand, f.client, f.seed)
 		}
 	}
 	b.WriteString(pageConfirmed)
@@ -175,10 +175,11 @@ before it is replicated. A retry without idempotence may duplicate or reorder a 
 the settings, and are no bug of a library.
 
 The following cases come from 300 outages on build 03121819, and were traced record by record.
-Each has a recording of the clients' requests. A later build may choose other leaders and ids, which
-these requests do not fit. On the named build, ` + "`lockstep replay FILE --export jsonl`" + `
-lists the messages.
+Each ends with a command, which you run in a clone of the repository. A recording shows its case
+every time. An outage repeats the faults but not the client's timing, so a rare case may not recur.
 `
+
+const outageCommand = "    $ go -C interop run . --scoreboard --clients %s --seed %d --outages 1\n"
 
 const pageConfirmed = `
 ## Client bugs confirmed on Apache Kafka
