@@ -123,7 +123,7 @@ type facts struct {
 	lacksRemoteState bool // it began after remote records, and the snapshot there is lost
 }
 
-// table has all cases. docs/corruption.md lists them for operators.
+// table has all cases. docs/architecture.md lists them.
 var table = [...]row{
 	// A log takes the old segments out of its manifest before a swap begins.
 	{"returned-swap", finishSwaps, removeQuietly, "", func(f *facts) bool { return f.isAsListed }},

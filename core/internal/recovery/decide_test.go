@@ -249,7 +249,7 @@ func TestOnlyAConfirmedManifestShowsAReturnedSegment(t *testing.T) {
 }
 
 func TestEachCaseHasAnExampleAndIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/corruption.md")
+	page, err := os.ReadFile("../../../docs/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -276,7 +276,7 @@ func TestEachCaseHasAnExampleAndIsDocumented(t *testing.T) {
 			t.Errorf("no example has the case %s", r.name)
 		}
 		if !strings.Contains(string(page), "`"+r.name+"`") {
-			t.Errorf("docs/corruption.md lacks the case %s", r.name)
+			t.Errorf("docs/architecture.md lacks the case %s", r.name)
 		}
 	}
 }

@@ -25,7 +25,7 @@ const (
 const mostCandidacies = 12
 
 // bounds derives from a run's configuration how long the cluster may take to react to a fault.
-// docs/simulator.md has their main terms. The formulas of A12 are in earlyfences.go, of A13 in
+// docs/checkers.md has their main terms. The formulas of A12 are in earlyfences.go, of A13 in
 // tieredreads.go, of A14 in halfalive.go and corruptleader.go, and of A16 and A17 in silence.go.
 type bounds struct {
 	options *schedule.Options
