@@ -46,7 +46,7 @@ type Finding struct {
 // is no sign of corruption.
 type Recovery struct {
 	Directory      string   `json:"directory"`
-	Cases          []string `json:"cases"` // see docs/corruption.md
+	Cases          []string `json:"cases"` // see docs/architecture.md#log-recovery
 	LogEndOffset   int64    `json:"logEndOffset"`
 	TruncatedBytes int64    `json:"truncatedBytes"`
 }
