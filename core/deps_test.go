@@ -322,6 +322,7 @@ var edges = map[string]map[string]string{
 		"crypto/subtle": "comparing secrets", "encoding/base64": "SCRAM's messages", "encoding/json": "claims of tokens",
 	},
 	"core/api": {
+		"internal/base/safetext":    "names in the lines of denials",
 		"core/internal/fetchwindow": "the pace of responses to a follower",
 		"core/internal/statelimit":  "the room of followers",
 		"core/internal/tagged":      "our tagged fields",

@@ -6,6 +6,7 @@ import (
 	"github.com/lockstep/lockstep/core/auth"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/wire"
+	"github.com/lockstep/lockstep/internal/base/safetext"
 )
 
 // denials are the resources that one request was denied.
@@ -28,12 +29,14 @@ func (k *call) logDenial(op auth.Operation, s subject) {
 	if d.count > loggedDenials+1 {
 		return
 	}
-	note := fmt.Sprintf("%.249q at %s was denied a %s request", k.client.principal, k.client.host,
+	note := fmt.Sprintf("%s at %s was denied a %s request",
+		safetext.Quote(k.client.principal.String(), safetext.LongestPrincipal), k.client.host,
 		wire.KeyName(k.req.Key))
 	if d.count > loggedDenials {
 		note += fmt.Sprintf(" for more than %d resources; the others are not logged", loggedDenials)
 	} else {
-		note += fmt.Sprintf(", which needs an ACL for %s on %s %.249q", op, s.kind, s.name)
+		note += fmt.Sprintf(", which needs an ACL for %s on %s %s", op, s.kind,
+			safetext.Quote(s.name, safetext.LongestName))
 	}
 	if k.server.logsAtDebug(authorizerLogger) {
 		k.server.emit(event.AccessDenied, note)

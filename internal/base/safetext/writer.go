@@ -25,11 +25,16 @@ func NewWriter(w io.Writer) *Writer { return &Writer{to: w} }
 func NewMessageWriter(w io.Writer) *Writer { return &Writer{to: w, hidesURLs: true} }
 
 // Write implements io.Writer.
-func (w *Writer) Write(p []byte) (int, error) {
+func (w *Writer) Write(p []byte) (int, error) { return w.write(p, w.hidesURLs) }
+
+// WriteKeepingURLs is Write for text whose URLs have no secrets, or are names.
+func (w *Writer) WriteKeepingURLs(p []byte) (int, error) { return w.write(p, false) }
+
+func (w *Writer) write(p []byte, hidesURLs bool) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	text := p
-	if w.hidesURLs {
+	if hidesURLs {
 		text = []byte(HideURLSecrets(string(p)))
 	}
 	if len(w.partial) > 0 {
