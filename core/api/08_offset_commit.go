@@ -14,30 +14,36 @@ func (k *call) offsetCommit() {
 	req := k.req.Body.(*kmsg.OffsetCommitRequest)
 	good, resp := k.splitCommit(req)
 	if len(good.Topics) == 0 {
-		k.reply(resp)
+		k.replyToCommit(resp)
 		return
 	}
-	k.server.Groups.CommitOffsets(good, func(committed *kmsg.OffsetCommitResponse, err error) {
+	done := func(committed *kmsg.OffsetCommitResponse, err error) {
 		if err != nil {
 			committed = commitError(good, err)
 		}
 		merge(resp, committed)
-		k.reply(resp)
-	})
+		k.replyToCommit(resp)
+	}
+	if k.change.isReported {
+		k.commitAsNonMember(good, done)
+		return
+	}
+	k.server.Groups.CommitOffsets(good, done)
 }
 
 func offsetCommitAPI() descriptor {
 	return descriptor{
-		handle: (*call).offsetCommit,
-		needs:  access{auth.GroupResource: auth.Read, auth.TopicResource: auth.Read},
+		handle:     (*call).offsetCommit,
+		isChangeIf: isCommitOfNonMember,
+		needs:      access{auth.GroupResource: auth.Read, auth.TopicResource: auth.Read},
 		about: about(func(req *kmsg.OffsetCommitRequest) []subject {
 			return aboutGroup(req.Group)
 		}),
-		refuse: refusing(func(
-			req *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err *kerr.Error,
-		) {
-			*resp = *commitError(req, err)
-		}),
+		refuse: func(k *call, err *kerr.Error) {
+			resp := commitError(k.req.Body.(*kmsg.OffsetCommitRequest), err)
+			resp.Version = k.req.Version
+			k.replyToCommit(resp)
+		},
 	}
 }
 

@@ -27,7 +27,7 @@ func (k *call) deleteRecords() {
 			told[j].Partition = asked.Partitions[j].Partition
 			d.delete(asked.Topic, &asked.Partitions[j], req.TimeoutMillis, &told[j])
 		}
-	}, d.finish)
+	}, d.reportWaiting)
 }
 
 func deleteRecordsAPI() descriptor {
@@ -58,11 +58,28 @@ func (d *deleteRecordsCall) delete(topic string, asked *kmsg.DeleteRecordsReques
 		told.ErrorCode, told.LowWatermark = wire.Code(kerr.InvalidTopicException), -1
 		return
 	}
+	others := d.open
 	d.open++
 	d.server.Replicas.DeleteRecords(id, asked.Offset, patience(timeoutMs), func(r replica.DeleteRecordsResult) {
 		told.ErrorCode, told.LowWatermark = wire.Code(r.Err), r.LowWatermark
 		d.finish()
 	})
+	if d.open > others && d.change.isReported {
+		if d.change.waiting == nil {
+			d.change.waiting = map[event.Partition]bool{}
+		}
+		d.change.waiting[id] = true
+	}
+}
+
+// reportWaiting gives the audit log the partitions that wait for followers. The leader has deleted
+// their records, and may be killed before it responds.
+func (d *deleteRecordsCall) reportWaiting() {
+	if len(d.change.waiting) == 0 {
+		d.finish()
+		return
+	}
+	d.reportChange(nil, d.finish)
 }
 
 func (d *deleteRecordsCall) finish() {

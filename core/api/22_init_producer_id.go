@@ -27,16 +27,31 @@ func (k *call) initProducerID() {
 			k.replyProducer(txn.Producer{ID: id, Epoch: int16(min(id, 0))}, err)
 		})
 	case req.ProducerID == -1:
-		k.server.Transactions.InitProducerID(*req.TransactionalID, req.TransactionTimeoutMillis, nil, k.replyProducer)
+		k.takeTransactionalID(req, nil)
 	default:
-		was := &txn.Producer{ID: req.ProducerID, Epoch: req.ProducerEpoch}
-		k.server.Transactions.InitProducerID(*req.TransactionalID, req.TransactionTimeoutMillis, was, k.replyProducer)
+		k.takeTransactionalID(req, &txn.Producer{ID: req.ProducerID, Epoch: req.ProducerEpoch})
 	}
+}
+
+// takeTransactionalID gives the audit log the transaction that it aborts. Admin's
+// forceTerminateTransaction sends the same request as a producer that starts.
+func (k *call) takeTransactionalID(req *kmsg.InitProducerIDRequest, was *txn.Producer) {
+	onAbort := func(of txn.Producer, err error) {
+		if k.server.Env.OnChange == nil {
+			return
+		}
+		outcome := kmsg.NewPtrInitProducerIDResponse()
+		outcome.ProducerID, outcome.ProducerEpoch, outcome.ErrorCode = of.ID, of.Epoch, wire.Code(err)
+		k.reportChange(outcome, func() {})
+	}
+	k.server.Transactions.InitProducerIDObserved(*req.TransactionalID, req.TransactionTimeoutMillis,
+		was, onAbort, k.replyProducer)
 }
 
 func initProducerIDAPI() descriptor {
 	return descriptor{
-		handle: (*call).initProducerID,
+		handle:     (*call).initProducerID,
+		isChangeIf: func(*call) bool { return false }, // takeTransactionalID reports an abort
 		needs: access{ // one of them
 			auth.TransactionalIDResource: auth.Write,
 			auth.ClusterResource:         auth.IdempotentWrite,

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/lockstep/lockstep/core/auth"
@@ -58,6 +59,7 @@ func writeTxnMarkersAPI() descriptor {
 		handle:      (*call).writeTxnMarkers,
 		needs:       isAmongBrokers,
 		orOnCluster: auth.Alter,
+		isChangeIf:  func(k *call) bool { return !k.isOfTxnCoordinator() },
 		refuse: refusing(func(
 			req *kmsg.WriteTxnMarkersRequest, resp *kmsg.WriteTxnMarkersResponse, err *kerr.Error,
 		) {
@@ -77,6 +79,16 @@ func writeTxnMarkersAPI() descriptor {
 			}
 		}),
 	}
+}
+
+// isOfTxnCoordinator reports whether a broker has sent the markers, and not an administrator. The
+// broker may be Apache Kafka's.
+func (k *call) isOfTxnCoordinator() bool {
+	if k.client.isNode || k.isOfAnotherNode() {
+		return true
+	}
+	return bytes.HasSuffix(k.req.ClientID, []byte("-txn-marker-sender")) &&
+		k.server.servesNodes(k.conn.arrivedOn) && k.isBroker()
 }
 
 // markersCall is one WriteTxnMarkers on its way.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/buggify"
-	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/internal/freelist"
 	"github.com/lockstep/lockstep/core/internal/yield"
 	"github.com/lockstep/lockstep/core/invariant"
@@ -46,6 +45,7 @@ type call struct {
 	isNumbered     bool // see dropIfSuperseded
 	isCopied       bool // see replyCopy
 	denials        denials
+	change         change
 	errors         callErrors
 	chunks         []network.Chunk
 	one            [1]network.Chunk    // chunks, if there is one
@@ -116,23 +116,11 @@ const usualAnswer = 128
 func (k *call) reply(resp kmsg.Response) {
 	k.markIfNumbered(resp)
 	k.audit(resp)
-	if k.api().isChange && k.server.Env.OnChange != nil {
-		k.reportChange(resp)
+	if k.needsReport() {
+		k.reportChange(resp, func() { k.deliver(resp) })
 		return
 	}
 	k.deliver(resp)
-}
-
-// reportChange runs the hook off the loop if the request is large.
-func (k *call) reportChange(resp kmsg.Response) {
-	change := env.Change{
-		Host: k.client.host, Request: k.req.Body, Response: resp,
-		IsDecidedHere: k.controllerSide || k.api().controller == nil, IsFinal: k.conn != nil,
-	}
-	if !k.client.isNode {
-		change.Principal = k.client.principal.String()
-	}
-	k.pace.Aside(func() { k.server.Env.OnChange(change) }, func() { k.deliver(resp) })
 }
 
 func (k *call) deliver(resp kmsg.Response) {

@@ -42,6 +42,7 @@ type conn struct {
 	pins           connPins
 	login          login
 	offsets        addedOffsets
+	committer      committer
 	lastUsed       scheduler.Instant
 	asked          bool // a whole request came
 	index          int  // in server.conns

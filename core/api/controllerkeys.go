@@ -86,6 +86,8 @@ func (a byController[Q, R]) answer(k *call) {
 		k.reply(a.refusal(req, full))
 		return
 	}
+	leader, _ := k.server.Quorum.LeaderAndEpoch()
+	k.change.hasBegun = leader == k.server.Config.NodeID
 	k.audit(nil)
 	a.serve(k, req, replyTo[R](k))
 }

@@ -31,6 +31,9 @@ type descriptor struct {
 
 	// isChange gives the API's requests to Env.OnChange. It follows from needs for most APIs.
 	isChange bool
+	// isChangeIf selects the requests for Env.OnChange, if administrators share an API with
+	// consumers, producers or brokers. The handler may still change call.change.isReported.
+	isChangeIf func(*call) bool
 
 	// mergeRepeats merges the repeated elements of a request before the handler runs. An API needs it
 	// if the work or the response for one element grows with the broker's state.

@@ -70,6 +70,7 @@ func (f *forwarding) try() {
 		return
 	}
 	if s.activeHere() {
+		f.noteAttempt()
 		s.serveForwarded(f.pace, f.frame, f.from, f.onAnswer)
 		return
 	}
@@ -78,6 +79,7 @@ func (f *forwarding) try() {
 		f.again()
 		return
 	}
+	f.noteAttempt()
 	if f.from.isNode {
 		f.askAsMyself(addr, left)
 		return
@@ -132,7 +134,21 @@ func clientIDOf(client *call) string {
 	return string(client.req.ClientID)
 }
 
-func (f *forwarding) again() { f.server.Env.Loop.AfterFunc(forwardBackoff, f.try) }
+// noteAttempt records that a controller may act on the request from now on.
+func (f *forwarding) noteAttempt() {
+	if f.client != nil {
+		f.client.change.hasBegun = true
+	}
+}
+
+// again tries later. An earlier attempt may have made the change: NOT_CONTROLLER is also the
+// response of a controller that has lost its leadership after the append.
+func (f *forwarding) again() {
+	if f.client != nil {
+		f.client.change.isRepeated = f.client.change.hasBegun
+	}
+	f.server.Env.Loop.AfterFunc(forwardBackoff, f.try)
+}
 
 // onAnswer takes the bytes of the answer, or what the Envelope says instead.
 func (f *forwarding) onAnswer(data []byte, err error) {

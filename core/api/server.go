@@ -93,6 +93,7 @@ type Server struct {
 	deadLeaders   deadLeaders
 	brokerLanes   []*wire.Peers // that AskBroker has used
 	sequences     sequences
+	committers    uint32 // the last committer.id
 	stalledTxns   stalledTxns
 	telemetry     telemetry
 	quotas        *quota.Manager
@@ -122,6 +123,7 @@ func NewServer(n Node) *Server {
 	s.nodeName = strconv.Itoa(int(n.Config.NodeID))
 	s.itself.isNode = true
 	s.initAccess()
+	s.initChanges()
 	s.sessions.init(n.Config.FetchSessionSlots, n.Env.Loop, n.Env.Rand("api"))
 	s.sessions.limitTo(n.Env.Memory.FetchSessions, n.Env.Buggify)
 	s.maxFetchBytes = n.Config.FetchMaxBytes()

@@ -62,6 +62,7 @@ type node struct {
 	remoteEvents []event.Event // of tiered storage
 	warnings     []string      // about the clients' state
 	levels       levels
+	changes      map[kmsg.Key][]env.Change // nil: they are not kept
 
 	accepted []*budgetedConn // if the cluster hasBudget
 }
@@ -216,7 +217,7 @@ func (c *cluster) env(n *node) env.Env {
 	return env.Env{
 		Loop: n.loop, Disk: n.disk, Disks: disks, Net: c.networkOf(n), Event: n, MaxConnections: c.most, Tokens: signatures{n.loop},
 		Loggers: n.levels, OwnTokens: ownTokens{n.loop}, Stopwatch: c.stopwatch, Memory: c.memory,
-		Store: c.bucket.Client(n.loop), AuditFetch: c.auditFetch,
+		Store: c.bucket.Client(n.loop), AuditFetch: c.auditFetch, OnChange: n.onChange,
 		Rand: func(purpose string) *rand.Rand { return virtual.Rand(1, fmt.Sprint(n.id, "/", n.starts, purpose)) },
 	}
 }

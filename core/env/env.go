@@ -121,9 +121,26 @@ type Env struct {
 type Change struct {
 	Principal, Host string // empty for a request of this node itself
 	Request         kmsg.Request
-	Response        kmsg.Response
-	IsDecidedHere   bool // the node has not forwarded it
-	IsFinal         bool // the response goes to the client, and not to a broker that may retry
+	// Response is nil in an early report of the Waiting partitions. For InitProducerId it has the
+	// producer of the aborted transaction, and the error of the abort.
+	Response      kmsg.Response
+	IsDecidedHere bool // the node has not forwarded it
+	IsFinal       bool // the response goes to the client, and not to a broker that may retry
+
+	// HasBegun says that the node may have written or forwarded the change. Without it, an error
+	// such as NOT_COORDINATOR means that nothing has changed.
+	HasBegun bool
+	// IsRepeated says that an attempt to forward the request has no known result. That attempt may
+	// have made the change, whatever the response says.
+	IsRepeated bool
+	// IsUnprivileged says that no ACL on this node lets the client make a change of this kind. It is
+	// set only for the controller's APIs, which a broker forwards without a check.
+	IsUnprivileged bool
+	// Waiting are the partitions whose records a DeleteRecords has deleted on the leader, and for
+	// whose followers it had to wait.
+	Waiting map[event.Partition]bool
+	// Resets are the partitions that an OffsetCommit resets, with the earlier offsets; -1: none.
+	Resets map[event.Partition]int64
 }
 
 // MayExpire reports whether Loop.UnixMilli may decide that something has expired. It is false only

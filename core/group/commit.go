@@ -21,11 +21,14 @@ func (c *Coordinator) CommitOffsets(req *kmsg.OffsetCommitRequest, done func(*km
 	m.commitOffsets(req, done)
 }
 
-func (m *machine) commitOffsets(req *kmsg.OffsetCommitRequest, done func(*kmsg.OffsetCommitResponse, error)) {
+// commitOffsets reports whether it has accepted the request. Then done runs in a later turn.
+func (m *machine) commitOffsets(
+	req *kmsg.OffsetCommitRequest, done func(*kmsg.OffsetCommitResponse, error),
+) bool {
 	by := committer{memberID: req.MemberID, instanceID: req.InstanceID, generation: req.Generation, version: req.Version}
 	if err := m.checkCommit(req.Group, by); err != nil {
 		done(nil, err)
-		return
+		return false
 	}
 	b := m.newCommit(req.Group, by)
 	if req.RetentionTimeMillis >= 0 && req.Version >= 2 && req.Version <= 4 {
@@ -56,6 +59,7 @@ func (m *machine) commitOffsets(req *kmsg.OffsetCommitRequest, done func(*kmsg.O
 	if err != nil {
 		done(nil, appendError(err))
 	}
+	return err == nil
 }
 
 // checkCommit is why a commit is refused, or nil. Somebody who manages partitions by itself, and says no generation, makes the group.

@@ -10,7 +10,8 @@ import (
 // offset is how far a group has read a partition.
 type offset struct {
 	offset       int64
-	leaderEpoch  int32 // -1: not told
+	leaderEpoch  int32  // -1: not told
+	connection   uint32 // see CommitAsNonMember; 0: another committer. It is not in the log.
 	metadata     string
 	committedAt  int64    // ms
 	expiresAt    int64    // ms; -1: as the broker's retention says (requests of versions 2 to 4 may say otherwise)

@@ -18,13 +18,24 @@ type initialization struct {
 	timeoutMs int32
 	expected  *Producer // what the caller is by its own account, after an error (KIP-360); nil: it is new
 	spare     int64     // a producer id to use; -1: none
+	onAbort   func(Producer, error)
 	done      func(Producer, error)
 }
 
 // InitProducerID makes the caller the producer of a transactional id and fences the one before. expected is what it was; nil if it
 // is new. done may run at once. While an earlier transaction is being ended the error is CONCURRENT_TRANSACTIONS.
 func (c *Coordinator) InitProducerID(id string, timeoutMs int32, expected *Producer, done func(Producer, error)) {
-	i := &initialization{c: c, id: id, timeoutMs: timeoutMs, expected: expected, spare: -1, done: done}
+	c.InitProducerIDObserved(id, timeoutMs, expected, func(Producer, error) {}, done)
+}
+
+// InitProducerIDObserved is InitProducerID. If it tries to abort an open transaction, onAbort gets
+// the transaction's producer and the result before done runs.
+func (c *Coordinator) InitProducerIDObserved(
+	id string, timeoutMs int32, expected *Producer, onAbort, done func(Producer, error),
+) {
+	i := &initialization{
+		c: c, id: id, timeoutMs: timeoutMs, expected: expected, spare: -1, onAbort: onAbort, done: done,
+	}
 	switch {
 	case id == "":
 		i.refuse(kerr.InvalidRequest)
@@ -69,6 +80,7 @@ func (i *initialization) try() {
 		m.answer(kerr.ProducerFenced, i.refuse)
 	case t.state == Ongoing:
 		m.fence(t, event.ReasonFenced, func(err error) {
+			i.onAbort(t.producer, err)
 			if err == nil {
 				err = kerr.ConcurrentTransactions // until it is aborted
 			}
