@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -63,6 +64,44 @@ func TestEachChangeHasOneAuditLineWithoutSecrets(t *testing.T) {
 	}
 	if log := all(); strings.Contains(log, "top-secret") || strings.Contains(log, "only-validated") {
 		t.Error("the log has a secret, or a request that changed nothing")
+	}
+}
+
+func TestResetsAbortsAndDeletionsOfRecordsHaveAuditLines(t *testing.T) {
+	t.Parallel()
+	nodes := newCluster(t, 3, "")
+	client, ctx := newClient(t, addrs(nodes)), deadline(t)
+	admin := kadm.NewClient(client)
+	createTopic(t, client, 1, 3, "1")
+	mustSucceed(t, client.ProduceSync(ctx, &kgo.Record{Topic: topic}).FirstErr(),
+		ignoring(admin.DeleteRecords(ctx, kadm.Offsets{topic: {0: {Topic: topic, At: 1}}})))
+	for _, offset := range []int64{7, 8, 3} {
+		mustSucceed(t, admin.CommitAllOffsets(ctx, "g", kadm.Offsets{topic: {0: {Topic: topic, At: offset}}}))
+	}
+	producer := newClient(t, addrs(nodes), kgo.TransactionalID("billing"))
+	mustSucceed(t, producer.BeginTransaction(), producer.ProduceSync(ctx, &kgo.Record{Topic: topic}).FirstErr())
+	id, epoch, err := producer.ProducerID(ctx)
+	mustSucceed(t, err, ignoring(admin.WriteTxnMarkers(ctx, kadm.TxnMarkers{
+		ProducerID: id, ProducerEpoch: epoch + 1, Topics: kadm.TopicsSet{topic: {0: {}}}})))
+	_, _, err = newClient(t, addrs(nodes), kgo.TransactionalID("billing")).ProducerID(ctx)
+	mustSucceed(t, err)
+
+	all := func() string { return nodes[0].logged() + nodes[1].logged() + nodes[2].logged() }
+	partition := fmt.Sprintf("topic %q, partition 0", topic)
+	const abort = " (abort the transaction of producer %d, epoch %d): done"
+	for _, want := range []string{
+		`DeleteRecords for ` + partition + ` (before offset 1): started`,
+		`DeleteRecords for ` + partition + ` (log start offset 1): done`,
+		`OffsetCommit for group "g", ` + partition + ` (offset 7): done`,
+		`OffsetCommit for group "g", ` + partition + ` (offset 3, was 8): done`,
+		`WriteTxnMarkers for ` + partition + fmt.Sprintf(abort, id, epoch+1),
+		`InitProducerId for transactional id "billing"` + fmt.Sprintf(abort, id, epoch),
+	} {
+		want = `audit: "User:ANONYMOUS" at 127.0.0.1 sent ` + want
+		eventually(t, want, func() bool { return strings.Contains(all(), want) })
+	}
+	if log := all(); strings.Contains(log, "(offset 8") || strings.Count(log, "sent WriteTxnMarkers") != 1 {
+		t.Errorf("the log has a consumer's progress, or a coordinator's markers:\n%s", log)
 	}
 }
 

@@ -2,18 +2,19 @@
 // the principal and the outcome.
 //
 // The node that makes a change logs it. The node that responds to the client logs a failure,
-// because a broker retries what it has forwarded. No line has a byte field of a request, an error
-// message, or the value of a config that is sensitive or unknown.
+// because a broker retries what it has forwarded. Every node that cannot tell the outcome logs it as
+// unknown. No line has a byte field of a request, an error message, or the value of a config that
+// is sensitive or unknown.
 package audit
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/wire"
-	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // failuresPerSecond limits the lines of requests that changed nothing, which any client can send.
@@ -29,30 +30,45 @@ type Log struct {
 
 // Lines returns what this node logs of a request.
 func (l *Log) Lines(c env.Change, now time.Time) (lines []string) {
-	who := "this node"
+	who := words("this node")
 	if c.Principal != "" {
-		who = fmt.Sprintf("%.249q at %s", c.Principal, c.Host)
+		who = words("%s at %s", principal(c.Principal), word(c.Host))
 	}
-	describe(c.Request, c.Response, func(it item) {
-		outcome := "done"
-		if it.code != 0 {
-			omitted, isDue := 0, false
-			if c.IsFinal {
-				omitted, isDue = l.takeFailure(now)
-			}
+	var head string
+	describe(&c, func(it item) {
+		if !isLoggedHere(&c, it) {
+			return
+		}
+		// An unprivileged client has changed nothing, unless the controller has newer ACLs.
+		isLimited := it.kind == failed || it.kind == unknown && c.IsUnprivileged
+		outcome := it.outcome.String()
+		if isLimited {
+			omitted, isDue := l.takeFailure(now)
 			if !isDue {
 				return
 			}
-			if outcome = "failed with " + kerr.TypedErrorForCode(it.code).Message; omitted > 0 {
+			if omitted > 0 {
 				outcome += fmt.Sprintf(" (%d earlier failures are not logged)", omitted)
 			}
-		} else if !c.IsDecidedHere && !it.isLocal {
-			return
 		}
-		lines = append(lines, fmt.Sprintf("audit: %s sent %s for %s: %s", who,
-			wire.KeyName(c.Request.Key()), it.what(), outcome))
+		if head == "" {
+			head = fmt.Sprintf("audit: %s sent %s for ", who.render(), wire.KeyName(c.Request.Key()))
+		}
+		for _, what := range it.texts(isLimited) {
+			lines = append(lines, head+what+": "+outcome)
+		}
 	})
 	return lines
+}
+
+func isLoggedHere(c *env.Change, it item) bool {
+	switch it.kind {
+	case failed:
+		return c.IsFinal
+	case done:
+		return c.IsDecidedHere || it.isLocal
+	}
+	return true
 }
 
 func (l *Log) takeFailure(now time.Time) (omitted int, isDue bool) {
@@ -67,4 +83,11 @@ func (l *Log) takeFailure(now time.Time) (omitted int, isDue bool) {
 	}
 	omitted, l.omitted = l.omitted, 0
 	return omitted, true
+}
+
+// EscapeImitations escapes the colon wherever text reads like the start of an audit line. A search
+// for such a start then finds no name that a client chose.
+func EscapeImitations(text string) string {
+	text = strings.ReplaceAll(text, `audit: "`, `audit\x3a "`)
+	return strings.ReplaceAll(text, `audit: this node sent`, `audit\x3a this node sent`)
 }

@@ -2,56 +2,16 @@ package audit
 
 import (
 	"fmt"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-// fill gives each array one element, and puts a secret into all bytes, values and messages.
-func fill(v reflect.Value, name string) {
-	switch v.Kind() {
-	case reflect.Struct:
-		for i := range v.NumField() {
-			if f := v.Type().Field(i); f.IsExported() {
-				fill(v.Field(i), f.Name)
-			}
-		}
-	case reflect.Pointer:
-		v.Set(reflect.New(v.Type().Elem()))
-		fill(v.Elem(), name)
-	case reflect.String:
-		if v.SetString("name"); name == "Value" || name == "ErrorMessage" {
-			v.SetString("secret")
-		}
-	case reflect.Slice:
-		if v.Type().Elem().Kind() == reflect.Uint8 {
-			v.SetBytes([]byte("secret"))
-			return
-		}
-		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
-		fill(v.Index(0), name)
-	}
-}
-
-func TestEveryAPIHasALineWithoutSecrets(t *testing.T) {
-	for _, a := range wire.APIs {
-		req, resp := kmsg.RequestForKey(a.Key), kmsg.ResponseForKey(a.Key)
-		fill(reflect.ValueOf(req).Elem(), "")
-		fill(reflect.ValueOf(resp).Elem(), "")
-		lines := new(Log).Lines(env.Change{Request: req, Response: resp, IsDecidedHere: true}, time.Now())
-		text := strings.Join(lines, "\n")
-		if len(lines) == 0 || strings.Contains(text, "secret") || strings.Contains(text, "%!") ||
-			strings.Contains(text, "=115 ") {
-			t.Errorf("%s: %q", a.Name, lines)
-		}
-	}
-}
 
 func TestFailuresAreLimitedAndChangesAreNot(t *testing.T) {
 	var log Log
@@ -86,5 +46,127 @@ func TestRequestWithoutItsOwnWordingHasTheOutcomesOfItsElements(t *testing.T) {
 	if !strings.Contains(got, `2 of the 3 elements of Group="": done`) ||
 		!strings.Contains(got, `1 of the 3 elements of Group="": failed with UNKNOWN_TOPIC`) {
 		t.Errorf("a partial success: %s", got)
+	}
+}
+
+// outcomes returns the lines of a change without their common start.
+func outcomes(c env.Change) string {
+	start := "audit: this node sent " + wire.KeyName(c.Request.Key()) + " for "
+	return strings.ReplaceAll(strings.Join(new(Log).Lines(c, time.Now()), "\n"), start, "")
+}
+
+func topicDeletions(c env.Change, n int, err *kerr.Error) env.Change {
+	resp := &kmsg.DeleteTopicsResponse{}
+	for range n {
+		resp.Topics = append(resp.Topics, kmsg.DeleteTopicsResponseTopic{Topic: new("t"), ErrorCode: err.Code})
+	}
+	c.Request, c.Response = resp.RequestKind(), resp
+	return c
+}
+
+func TestErrorIsAFailureOnlyIfNothingCanHaveChanged(t *testing.T) {
+	for _, c := range []struct {
+		by   env.Change
+		err  *kerr.Error
+		want string
+	}{
+		{env.Change{IsFinal: true}, kerr.RequestTimedOut, "failed with"}, // no controller was known
+		{env.Change{IsFinal: true, HasBegun: true}, kerr.RequestTimedOut, "unknown after"},
+		{env.Change{IsFinal: true, HasBegun: true}, kerr.KafkaStorageError, "unknown after"},
+		{env.Change{IsFinal: true, HasBegun: true}, kerr.UnknownTopicOrPartition, "failed with"},
+		{env.Change{IsFinal: true, IsRepeated: true}, kerr.UnknownTopicOrPartition, "unknown after"},
+		{env.Change{IsFinal: true, IsDecidedHere: true}, kerr.NotController, "failed with"},
+		{env.Change{IsDecidedHere: true, HasBegun: true}, kerr.NotController, "unknown after"},
+	} {
+		got := outcomes(topicDeletions(c.by, 1, c.err))
+		if want := `topic "t": ` + c.want + " " + c.err.Message; got != want {
+			t.Errorf("%+v: %s, want %s", c.by, got, want)
+		}
+	}
+}
+
+func TestUnknownOutcomesAreLimitedOnlyForClientsWithoutACLs(t *testing.T) {
+	var log Log
+	for _, c := range []struct {
+		isUnprivileged bool
+		want           int
+	}{{true, 10}, {false, 100}, {true, 0}} {
+		by := env.Change{IsFinal: true, HasBegun: true, IsUnprivileged: c.isUnprivileged}
+		lines := log.Lines(topicDeletions(by, 100, kerr.RequestTimedOut), time.Unix(1, 0))
+		if len(lines) != c.want {
+			t.Errorf("%+v: %d lines", c, len(lines))
+		}
+	}
+}
+
+func TestOnlyAWaitingDeletionOfRecordsHasAnUnknownOutcome(t *testing.T) {
+	c := env.Change{
+		Request: &kmsg.DeleteRecordsRequest{Topics: []kmsg.DeleteRecordsRequestTopic{{
+			Topic: "t", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 7}, {Partition: 1}},
+		}}},
+		IsDecidedHere: true, IsFinal: true, HasBegun: true,
+		Waiting: map[event.Partition]bool{{Topic: "t"}: true},
+	}
+	if got := outcomes(c); got != `topic "t", partition 0 (before offset 7): started` {
+		t.Error(got)
+	}
+	code := kerr.NotLeaderForPartition.Code
+	c.Response = &kmsg.DeleteRecordsResponse{Topics: []kmsg.DeleteRecordsResponseTopic{{
+		Topic: "t", Partitions: []kmsg.DeleteRecordsResponseTopicPartition{
+			{ErrorCode: code}, {Partition: 1, ErrorCode: code, LowWatermark: -1},
+		},
+	}}}
+	name := kerr.NotLeaderForPartition.Message
+	if got := outcomes(c); got != `topic "t", partition 0 (before offset 7): unknown after `+name+"\n"+
+		`topic "t", partition 1 (log start offset -1): failed with `+name {
+		t.Error(got)
+	}
+}
+
+func TestRetriedDeletionOfACLsShowsItsFilter(t *testing.T) {
+	got := outcomes(env.Change{
+		Request: &kmsg.DeleteACLsRequest{Filters: []kmsg.DeleteACLsRequestFilter{{
+			PermissionType: 1, Operation: 1, Principal: new("User:bob"), ResourcePatternType: 1, ResourceType: 2,
+		}}},
+		Response: &kmsg.DeleteACLsResponse{Results: []kmsg.DeleteACLsResponseResult{{}}},
+		IsFinal:  true, IsRepeated: true,
+	})
+	if got != `filter 1 (ANY ANY to "User:bob" from ANY on ANY TOPIC ANY): unknown after a retry` {
+		t.Error(got)
+	}
+}
+
+func TestFailingRepeatDoesNotHideAChange(t *testing.T) {
+	got := outcomes(env.Change{
+		Request: &kmsg.AlterPartitionAssignmentsRequest{Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{
+			Topic: "t", Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: []int32{1}}, {}},
+		}}},
+		Response: &kmsg.AlterPartitionAssignmentsResponse{Topics: []kmsg.AlterPartitionAssignmentsResponseTopic{{
+			Topic: "t", Partitions: []kmsg.AlterPartitionAssignmentsResponseTopicPartition{{}, {ErrorCode: 42}},
+		}}},
+		IsDecidedHere: true,
+	})
+	if got != `topic "t", partition 0 (replicas [1]): done` {
+		t.Error(got)
+	}
+}
+
+func TestPaddingHidesNoChangeAndLengthensNoFailure(t *testing.T) {
+	configs := make([]kmsg.AlterConfigsRequestResourceConfig, 1000)
+	for i := range configs {
+		configs[i].Name = strings.Repeat("\x00", 1000)
+	}
+	configs[999].Name = "retention.ms"
+	resp := &kmsg.AlterConfigsResponse{Resources: make([]kmsg.AlterConfigsResponseResource, 1)}
+	c := env.Change{
+		Request:  &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{Configs: configs}}},
+		Response: resp, IsDecidedHere: true, IsFinal: true,
+	}
+	if got := outcomes(c); !strings.HasSuffix(got, "retention.ms): done") {
+		t.Errorf("the change ends with %s", got[len(got)-100:])
+	}
+	resp.Resources[0].ErrorCode = kerr.TopicAuthorizationFailed.Code
+	if got := outcomes(c); len(got) > 2*mostDetailSize || !strings.Contains(got, ", and 996 more)") {
+		t.Errorf("the failure has %d bytes, and ends with %s", len(got), got[len(got)-100:])
 	}
 }

@@ -2,80 +2,64 @@ package audit
 
 import (
 	"fmt"
-	"reflect"
-	"slices"
+	"regexp"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/base/safetext"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// mostListed bounds the elements of a list in one line.
-const mostListed = 50
+// phrase is a part of a line. It is the only way for text of a request to reach a line, and it
+// quotes every argument that is not of a type known to be safe.
+type phrase struct {
+	format format
+	args   []any
+}
 
-// list returns " (a, b)", or nothing for no parts.
-func list(parts []string) string {
-	if len(parts) == 0 {
-		return ""
+// format has a %s for each argument. It is a type of its own, so that the compiler accepts
+// constants and rejects the strings of a request.
+type format string
+
+func words(f format, args ...any) phrase { return phrase{f, args} }
+
+// word is a name, such as that of a config, that needs no quotes if it is a plainWord.
+type word string
+
+var plainWord = regexp.MustCompile(`^[\w.:%-]{0,248}\w$`)
+
+// principal is quoted like a string, but may be longer.
+type principal string
+
+func (p phrase) render() string {
+	texts := make([]any, len(p.args))
+	for i, arg := range p.args {
+		texts[i] = render(arg)
 	}
-	if more := len(parts) - mostListed; more > 0 {
-		parts = append(parts[:mostListed:mostListed], fmt.Sprintf("and %d more", more))
+	return fmt.Sprintf(string(p.format), texts...)
+}
+
+func render(arg any) string {
+	switch v := arg.(type) {
+	case phrase:
+		return v.render()
+	case int, int16, int32, int64, kmsg.ACLPermissionType, kmsg.ACLOperation, kmsg.ACLResourceType,
+		kmsg.ACLResourcePatternType:
+		return fmt.Sprint(v)
+	case kmsg.ConfigResourceType, kmsg.IncrementalAlterConfigOp:
+		return strings.ToLower(fmt.Sprint(v))
+	case float64:
+		return fmt.Sprintf("%.15g", v)
+	case []int32:
+		if more := len(v) - mostListed; more > 0 {
+			return fmt.Sprintf("%v and %d more", v[:mostListed], more)
+		}
+		return fmt.Sprint(v)
+	case principal:
+		return EscapeImitations(safetext.Quote(string(v), safetext.LongestPrincipal))
+	case word:
+		if plainWord.MatchString(string(v)) {
+			return string(v)
+		}
 	}
-	return " (" + strings.Join(parts, ", ") + ")"
-}
-
-func entityOf(parts []string) string {
-	return strings.Join(slices.Sorted(slices.Values(parts[:min(len(parts), 3)])), " and ")
-}
-
-func orElse(s *string, otherwise string) string {
-	if s == nil {
-		return otherwise
-	}
-	return *s
-}
-
-// fields lists the names and numbers in a request. It omits bytes and values: they may be secret.
-func fields(req kmsg.Request) string {
-	var parts []string
-	walk(reflect.ValueOf(req).Elem(), "", func(name string, v reflect.Value) {
-		switch {
-		case name == "Version" || name == "TimeoutMillis" || name == "Value" ||
-			len(parts) >= mostListed:
-		case v.Kind() == reflect.String:
-			parts = append(parts, fmt.Sprintf("%s=%.249q", name, v.String()))
-		case v.CanInt():
-			parts = append(parts, fmt.Sprintf("%s=%d", name, v.Int()))
-		}
-	})
-	return strings.Join(parts, " ")
-}
-
-// errorCodes returns those of a response and of its elements.
-func errorCodes(resp kmsg.Response) (codes []int16) {
-	walk(reflect.ValueOf(resp).Elem(), "", func(name string, v reflect.Value) {
-		if name == "ErrorCode" {
-			codes = append(codes, int16(v.Int()))
-		}
-	})
-	return codes
-}
-
-// walk visits the scalar values of a message, with the names of their fields.
-func walk(v reflect.Value, name string, visit func(name string, v reflect.Value)) {
-	switch v.Kind() {
-	case reflect.Struct:
-		for i := range v.NumField() {
-			if f := v.Type().Field(i); f.IsExported() {
-				walk(v.Field(i), f.Name, visit)
-			}
-		}
-	case reflect.Slice:
-		for i := 0; i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
-			walk(v.Index(i), name, visit)
-		}
-	case reflect.Pointer:
-		walk(v.Elem(), name, visit)
-	default:
-		visit(name, v)
-	}
+	return EscapeImitations(safetext.Quote(fmt.Sprint(arg), safetext.LongestName))
 }

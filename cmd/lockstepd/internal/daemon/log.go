@@ -6,9 +6,9 @@ import (
 	"io"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/audit"
 	"github.com/lockstep/lockstep/internal/base/safetext"
 )
 
@@ -17,17 +17,14 @@ type Logger struct {
 	format  func(*entry) string
 	levels  map[string]level // what --log-level says
 	own     *logLevels       // of what belongs to no node
-	lines   chan *entry
-	dropped atomic.Int64 // since the last line that was written
+	backlog backlog
+	wake    chan struct{} // the backlog may have entries
 	stop    chan struct{}
 	done    chan struct{}
 	once    sync.Once
 }
 
-const (
-	logBacklog    = 1024        // lines that may wait; more are counted and dropped
-	flushPatience = time.Second // longest wait for a terminal that takes nothing
-)
+const flushPatience = time.Second // longest wait for a terminal that takes nothing
 
 // entry is one line of the log. Its JSON form is what --log-format=json writes.
 type entry struct {
@@ -89,7 +86,7 @@ func NewLogger(w io.Writer, o LogOptions) *Logger { return newLogger(w, o.format
 func newLogger(w io.Writer, format func(*entry) string, levels map[string]level) *Logger {
 	l := &Logger{
 		format: format, levels: levels, own: newLogLevels(levels),
-		lines: make(chan *entry, logBacklog), stop: make(chan struct{}), done: make(chan struct{}),
+		wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	go l.write(w)
 	return l
@@ -100,8 +97,8 @@ func (l *Logger) write(w io.Writer) {
 	defer close(l.done)
 	for {
 		select {
-		case line := <-l.lines:
-			l.writeLine(w, line)
+		case <-l.wake:
+			l.drain(w)
 		case <-l.stop:
 			l.drain(w)
 			return
@@ -111,34 +108,39 @@ func (l *Logger) write(w io.Writer) {
 
 // drain writes what waits.
 func (l *Logger) drain(w io.Writer) {
-	for {
-		select {
-		case line := <-l.lines:
-			l.writeLine(w, line)
-		default:
-			return
+	for x := l.backlog.take(); x != nil; x = l.backlog.take() {
+		for _, text := range append([]string{x.Message}, x.more...) {
+			l.writeLine(w, x, text)
+		}
+		for _, text := range l.backlog.takeLosses() {
+			l.writeLine(w, &entry{Time: x.Time, Level: levelWarn, Logger: loggerServer}, text)
 		}
 	}
 }
 
-func (l *Logger) writeLine(w io.Writer, x *entry) {
-	for _, text := range append([]string{x.Message}, x.more...) {
-		x.Message = safetext.HideURLSecrets(text)
-		io.WriteString(w, l.format(x))
+// writeLine hides the secrets of URLs, except in audit lines and denials. There a URL is a principal
+// or a resource, and package audit has hidden the secrets of config values.
+func (l *Logger) writeLine(w io.Writer, x *entry, text string) {
+	if x.Logger != loggerAudit {
+		text = audit.EscapeImitations(text)
 	}
-	if n := l.dropped.Swap(0); n > 0 {
-		text := fmt.Sprintf("dropped %d log lines: they were logged faster than they could be written", n)
-		io.WriteString(w, l.format(&entry{Time: x.Time, Level: levelWarn, Logger: loggerServer, Message: text}))
+	write := w.Write
+	if x.Logger != loggerAudit && x.Logger != loggerAuthorizer {
+		text = safetext.HideURLSecrets(text)
+	} else if safe, ok := w.(*safetext.Writer); ok {
+		write = safe.WriteKeepingURLs
 	}
+	x.Message = text
+	write([]byte(l.format(x)))
 }
 
 // say queues a line. After flush it does nothing.
 func (l *Logger) say(x *entry) {
 	x.Time = time.Now().Format(logTime)
+	l.backlog.add(x)
 	select {
-	case l.lines <- x:
-	default: // the terminal is slower than the events; the broker goes first
-		l.dropped.Add(1)
+	case l.wake <- struct{}{}:
+	default:
 	}
 }
 
