@@ -272,7 +272,7 @@ cluster-test: package ## follow docs/cluster.md on three Debian systems with sys
 	packaging/debian/test-cluster
 
 .PHONY: kafka-backup-test
-kafka-backup-test: ## back up Apache Kafka, restore it for Lockstep and for Kafka, and rebuild its directories in the simulator; needs Java and Maven
+kafka-backup-test: ## back up Apache Kafka, restore it for Lockstep and for Kafka, rebuild its directories in the simulator, and compare the console tools; needs Java and Maven
 	GO=$(GO) KAFKA_LIB=$$(scripts/kafka-jars) scripts/go-test -run ApacheKafka ./cmd/lockstepd
 
 .PHONY: rebalance-test

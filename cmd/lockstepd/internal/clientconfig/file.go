@@ -33,7 +33,13 @@ func ReadFile(file string) ([]config.Property, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	if props, err = config.Resolve(props, nodeconfig.Providers()); err != nil {
+	return Resolve(props)
+}
+
+// Resolve completes a client's properties with the secrets that they or KAFKA_OPTS refer to.
+func Resolve(props []config.Property) ([]config.Property, error) {
+	props, err := config.Resolve(props, nodeconfig.Providers())
+	if err != nil {
 		return nil, err
 	}
 	return withJAASFile(props)

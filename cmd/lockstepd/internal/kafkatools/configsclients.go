@@ -192,16 +192,3 @@ func formatEntity(components kadm.ClientQuotaEntity) string {
 	}
 	return strings.Join(parts, ", ")
 }
-
-// formatDouble prints a quota as Java does: 1024.0, 1.048576E7.
-func formatDouble(v float64) string {
-	digits, exponent := strconv.FormatFloat(v, 'f', -1, 64), ""
-	if v >= 1e7 {
-		digits, exponent, _ = strings.Cut(strconv.FormatFloat(v, 'E', -1, 64), "E+")
-		exponent = "E" + strings.TrimPrefix(exponent, "0")
-	}
-	if !strings.Contains(digits, ".") {
-		digits += ".0"
-	}
-	return digits + exponent
-}

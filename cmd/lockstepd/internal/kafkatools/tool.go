@@ -27,6 +27,8 @@ func Commands() map[string]Command {
 		"kafka-broker-api-versions.sh": runAPIVersions,
 		"kafka-cluster.sh":             runCluster,
 		"kafka-configs.sh":             runConfigs,
+		"kafka-console-consumer.sh":    runConsoleConsumer,
+		"kafka-console-producer.sh":    runConsoleProducer,
 		"kafka-consumer-groups.sh":     runConsumerGroups,
 		"kafka-dump-log.sh":            runDumpLog,
 		"kafka-get-offsets.sh":         runGetOffsets,
