@@ -145,6 +145,7 @@ func (n *Node) env() env.Env {
 	return env.Env{Loop: n.newLoop(), Disk: n.Disk, Disks: n.envDisks(), Net: n.host, Rand: stream, Event: n, Buggify: n.Cluster.sites(stream), Stopwatch: newStopwatch(),
 		Tokens: oauthVerifier{n.Loop}, Store: n.Store, AuditFetch: n.auditFetch, Rules: n.rules(),
 		AuditCall: n.auditCall,
+		OnChange:  func(env.Change) {}, // the core then takes the paths that the daemon's audit log needs
 		Memory:    env.Memory{RemoteReads: n.Cluster.schedule.Options.Tier.CacheBytes}}
 }
 
