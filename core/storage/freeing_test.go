@@ -73,3 +73,17 @@ func withExpiredLogOnAFullDisk(t *testing.T, full int) (*twoDirs, *Log) {
 	}
 	return n, l
 }
+
+// A deletion is suspended behind the settling of a later segment, which waits for space.
+func TestAFullDiskDeletesTheLeavingSegmentsBeforeAnUnsettledOne(t *testing.T) {
+	n, l := withExpiredLogOnAFullDisk(t, 0)
+	r := &l.retention
+	gone := r.deletable(l.HighWatermark())
+	r.dropOldest(gone)
+	last := gone[len(gone)-1]
+	l.roller.unsettled = append(l.roller.unsettled, settling{seg: last})
+	n.must("delete", l.DeleteOldSegments)
+	if len(gone) < 2 || len(r.leaving) != 1 || r.leaving[0] != last {
+		t.Errorf("%d of %d segments are left", len(r.leaving), len(gone))
+	}
+}

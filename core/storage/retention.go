@@ -79,8 +79,12 @@ func (r *retention) run(limit int64, done func(error)) {
 		r.deleteAtOnce(r.dropOldest(stored[len(r.leaving):]), stored, done)
 		return
 	}
-	if l.isFull() && len(stored) > 0 && len(stored) == len(r.leaving) && r.freeing.running == 0 {
-		r.deleteAtOnce(l.segments.first().base, stored, done) // their task may wait for space
+	if l.isFull() && len(stored) > 0 && r.freeing.running == 0 {
+		start := l.segments.first().base
+		if len(stored) < len(r.leaving) {
+			start = r.leaving[len(stored)].base
+		}
+		r.deleteAtOnce(start, stored, done) // their task, or one that has passed it, may wait for space
 		return
 	}
 	if ends := r.missingSnapshots(gone); len(ends) > 0 && !l.isFull() {

@@ -85,9 +85,9 @@ func (u *upkeep) queueAs(kind upkeepKind, what string, run func(func(error)), do
 	u.wake()
 }
 
-// await calls done after all tasks so far.
+// await calls done after all tasks so far, other than deletions.
 func (u *upkeep) await(done func(error)) {
-	u.queue("await", func(next func(error)) { next(nil) }, done)
+	u.queueAs(passing, "await", func(next func(error)) { next(nil) }, done)
 }
 
 func (u *upkeep) wake() {
@@ -137,6 +137,7 @@ func (u *upkeep) start() {
 
 // yield lets the next task pass the running deletion and the queued ones, if a roll waits for
 // upkeep. A deletion calls it after each segment. On a full disk the deletion comes first.
+// No task passes an ordered one, such as the swap of a compaction.
 //
 // Counter-example without it:
 //  1. Retention deletes 300 segments, with an fsync for each.
