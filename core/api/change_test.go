@@ -156,6 +156,34 @@ func TestCommitIsReportedUnlessItContinuesItsConnectionsProgress(t *testing.T) {
 	}
 }
 
+func TestForwardCommitAfterAPauseIsAResetUnlessItHasALeaderEpoch(t *testing.T) {
+	x := quickGroups(t, 1)
+	id := x.topic("t", 1)
+	x.commit(8, "t", id, 1, nil)
+	for epoch, want := range []int{1, 0} {
+		x.wait(11 * time.Second)
+		x.keepChanges()
+		req := commitRequest(8, "t", id, int64(10+epoch), nil)
+		req.Topics[0].Partitions[0].LeaderEpoch = int32(epoch - 1)
+		ask[kmsg.Response](x, req)
+		if got := len(x.changes(kmsg.OffsetCommit)); got != want {
+			t.Errorf("leader epoch %d: %d reports, want %d", epoch-1, got, want)
+		}
+	}
+}
+
+func TestCommitAtAnotherCoordinatorIsNotReported(t *testing.T) {
+	x := quickGroups(t, 3)
+	id := x.topicOf("t", 1, 3)
+	other := x.dial(x.awaitCoordinator(0, "g")%3+1, clientPort)
+	x.keepChanges()
+	resp := ask[*kmsg.OffsetCommitResponse](other, commitRequest(8, "t", id, 1, nil))
+	x.code("commit", resp.Topics[0].Partitions[0].ErrorCode, kerr.NotCoordinator)
+	if got := x.changes(kmsg.OffsetCommit); got != nil {
+		t.Errorf("%+v", got)
+	}
+}
+
 func TestMembersCommitsAreNotReportedAndFailuresOnceAMinute(t *testing.T) {
 	x := quickGroups(t, 1)
 	id := x.topic("t", 1)

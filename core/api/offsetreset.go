@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/scheduler"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -48,10 +49,14 @@ func (k *call) replyToCommit(resp *kmsg.OffsetCommitResponse) {
 	k.reply(resp)
 }
 
+// hasFailedCommit ignores the errors that each consumer gets when its coordinator moves.
 func hasFailedCommit(resp *kmsg.OffsetCommitResponse) bool {
 	for i := range resp.Topics {
 		for _, p := range resp.Topics[i].Partitions {
-			if p.ErrorCode != 0 {
+			switch p.ErrorCode {
+			case 0, kerr.NotCoordinator.Code, kerr.CoordinatorLoadInProgress.Code,
+				kerr.CoordinatorNotAvailable.Code:
+			default:
 				return true
 			}
 		}

@@ -10,7 +10,7 @@ import (
 //
 // It returns the partitions that the commit resets, each with its earlier offset, or -1 for none.
 // A stored offset is a reset unless it continues a consumer's progress: the same connection has
-// stored the earlier offset, and the new one is not lower. If there are resets, done runs in a
+// stored the earlier offset, and the new one follows it. If there are resets, done runs in a
 // later turn.
 func (c *Coordinator) CommitAsNonMember(
 	req *kmsg.OffsetCommitRequest, connection uint32, done func(*kmsg.OffsetCommitResponse, error),
@@ -33,7 +33,7 @@ func (c *Coordinator) CommitAsNonMember(
 			return
 		}
 		o.connection = connection
-		if was != nil && was.connection == connection && was.offset <= o.offset {
+		if was != nil && was.connection == connection && o.follows(was) {
 			return
 		}
 		if resets == nil {
@@ -46,6 +46,18 @@ func (c *Coordinator) CommitAsNonMember(
 		}
 	})
 	return resets
+}
+
+// consumerPauseMs is twice the default of auto.commit.interval.ms.
+const consumerPauseMs = 10_000
+
+// follows reports whether a consumer may have got from an earlier offset to this one. A console
+// resets forward on one connection too, but it has no leader epoch, and its user is slow.
+func (o *offset) follows(was *offset) bool {
+	if o.offset <= was.offset {
+		return o.offset == was.offset
+	}
+	return o.leaderEpoch >= 0 || o.committedAt-was.committedAt < consumerPauseMs
 }
 
 // eachStored visits the partitions of a commit in order, with the stored offset or nil.

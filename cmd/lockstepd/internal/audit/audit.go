@@ -15,6 +15,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // failuresPerSecond limits the lines of requests that changed nothing, which any client can send.
@@ -83,6 +84,13 @@ func (l *Log) takeFailure(now time.Time) (omitted int, isDue bool) {
 	}
 	omitted, l.omitted = l.omitted, 0
 	return omitted, true
+}
+
+// IsOfApplications reports whether consumers or producers send a request too, and so can cause any
+// number of its lines.
+func IsOfApplications(req kmsg.Request) bool {
+	key := kmsg.Key(req.Key())
+	return key == kmsg.OffsetCommit || key == kmsg.InitProducerID
 }
 
 // EscapeImitations escapes the colon wherever text reads like the start of an audit line. A search

@@ -170,3 +170,21 @@ func TestPaddingHidesNoChangeAndLengthensNoFailure(t *testing.T) {
 		t.Errorf("the failure has %d bytes, and ends with %s", len(got), got[len(got)-100:])
 	}
 }
+
+func TestRepeatedPartitionOfAResetHasOneLine(t *testing.T) {
+	req := &kmsg.OffsetCommitRequest{Topics: []kmsg.OffsetCommitRequestTopic{{Topic: "t"}}}
+	resp := &kmsg.OffsetCommitResponse{Topics: []kmsg.OffsetCommitResponseTopic{{
+		Topic: "t", Partitions: make([]kmsg.OffsetCommitResponseTopicPartition, 100),
+	}}}
+	for offset := range int64(100) {
+		req.Topics[0].Partitions = append(req.Topics[0].Partitions,
+			kmsg.OffsetCommitRequestTopicPartition{Offset: offset})
+	}
+	got := outcomes(env.Change{
+		Request: req, Response: resp, IsDecidedHere: true,
+		Resets: map[event.Partition]int64{{Topic: "t"}: 7},
+	})
+	if want := `group "", topic "t", partition 0 (offset 99, was 7): done`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

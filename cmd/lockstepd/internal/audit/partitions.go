@@ -101,13 +101,27 @@ func (d describer) resetOffsets(q *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCo
 			offsets.put(key(t.Topic, t.TopicID, p.Partition), p.Offset)
 		}
 	}
+	// Of the repeats of a partition that have the same outcome, only the last one counts.
+	type result struct {
+		event.Partition
+		code int16
+	}
+	repeats := map[result]int{}
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
-			details := []phrase{words("offset %s", offsets.take(key(t.Topic, t.TopicID, p.Partition)))}
+			repeats[result{key(t.Topic, t.TopicID, p.Partition), p.ErrorCode}]++
+		}
+	}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			r := result{key(t.Topic, t.TopicID, p.Partition), p.ErrorCode}
+			offset := offsets.take(r.Partition)
 			was, isReset := d.Resets[event.Partition{Topic: t.Topic, Index: p.Partition}]
-			if !isReset && p.ErrorCode == 0 {
+			repeats[r]--
+			if repeats[r] > 0 || !isReset && p.ErrorCode == 0 {
 				continue
 			}
+			details := []phrase{words("offset %s", offset)}
 			if isReset && was >= 0 {
 				details = append(details, words("was %s", was))
 			}

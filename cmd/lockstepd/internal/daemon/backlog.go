@@ -27,7 +27,7 @@ func (b *backlog) add(x *entry) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
-	case size > 0 && b.auditSize >= auditBacklog:
+	case size > 0 && b.auditSize >= auditRoomFor(x):
 		b.droppedAudit += 1 + len(x.more)
 		return
 	case size > 0:
@@ -39,6 +39,14 @@ func (b *backlog) add(x *entry) {
 		b.others++
 	}
 	b.entries = append(b.entries, x)
+}
+
+// auditRoomFor keeps half of the room for requests that only administrators send.
+func auditRoomFor(x *entry) int {
+	if x.isOfApplications {
+		return auditBacklog / 2
+	}
+	return auditBacklog
 }
 
 // take removes the oldest entry. It returns nil if there is none.

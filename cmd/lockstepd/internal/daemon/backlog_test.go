@@ -29,6 +29,17 @@ func TestAuditLinesHaveRoomOfTheirOwn(t *testing.T) {
 	}
 }
 
+func TestCommitsDisplaceNoAdministratorsChange(t *testing.T) {
+	var b backlog
+	for range 64 {
+		b.add(&entry{Logger: loggerAudit, Message: strings.Repeat("x", 1<<20), isOfApplications: true})
+	}
+	change := &entry{Logger: loggerAudit}
+	if b.add(change); b.entries[len(b.entries)-1] != change {
+		t.Error("the change is dropped")
+	}
+}
+
 func TestPrincipalsKeepTheirURLsAndOtherLinesImitateNoAuditLine(t *testing.T) {
 	const text = `audit: "User:https://alice@idp"`
 	for logger, want := range map[string]string{

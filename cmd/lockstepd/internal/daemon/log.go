@@ -37,6 +37,8 @@ type entry struct {
 	Message   string   `json:"message"`
 	more      []string // further messages, which take no place in the backlog
 	isAnswer  bool     // to the command line: a terminal needs no time and no level
+
+	isOfApplications bool // see audit.IsOfApplications
 }
 
 // logTime is ISO 8601 with milliseconds and the zone.

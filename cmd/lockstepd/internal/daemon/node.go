@@ -176,7 +176,7 @@ func (n *node) logChange(c env.Change) {
 	if lines := n.audit.Lines(c, time.Now()); len(lines) > 0 {
 		n.log.say(&entry{
 			Level: levelInfo, Logger: loggerAudit, Node: &n.cfg.NodeID, Event: "audit",
-			Message: lines[0], more: lines[1:],
+			Message: lines[0], more: lines[1:], isOfApplications: audit.IsOfApplications(c.Request),
 		})
 	}
 }
