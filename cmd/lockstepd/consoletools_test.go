@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lockstep/lockstep/internal/testkit/testcerts"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -78,6 +79,36 @@ func TestConsoleToolsKeepBytesWithEveryCodecAndAcks(t *testing.T) {
 	}
 	c.consume("Epoch:0\t"+line, "--whitelist codec0 --from-beginning --max-messages 1 "+
 		"--property print.epoch=true --value-deserializer StringDeserializer")
+}
+
+func TestConsoleProducerKeepsTheOrderWithoutAcknowledgements(t *testing.T) {
+	t.Parallel()
+	c := newConsoles(t)
+	var lines strings.Builder
+	for i := range 400 {
+		fmt.Fprintln(&lines, i, strings.Repeat("x", i%2*20_000))
+	}
+	c.createTopic("events", 1)
+	c.produce(lines.String(), "--topic events --request-required-acks 0")
+	if _, got, _ := c.run("consumer", "", "--topic events --from-beginning --max-messages 400"); got != lines.String() {
+		t.Error("the records are out of order")
+	}
+}
+
+func TestConsoleConsumerResetsAnOffsetAfterTheEndOfTheLog(t *testing.T) {
+	t.Parallel()
+	c := newConsoles(t)
+	c.produce("a\nb\n", "--topic events")
+	offsets := kadm.Offsets{}
+	offsets.AddOffset("events", 0, 100, -1)
+	admin := kadm.NewClient(newClient(t, []string{c.server}))
+	eventually(t, "the group commits", func() bool {
+		return admin.CommitAllOffsets(deadline(t), "ahead", offsets) == nil
+	})
+	eventually(t, "a run without records commits the end", func() bool {
+		c.run("consumer", "", "--topic events --group ahead --timeout-ms 2000")
+		return c.committed("ahead") == 2
+	})
 }
 
 func TestConsoleConsumerCommitsExactlyWhatItHasPrinted(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/signal"
 	"slices"
 	"syscall"
@@ -18,7 +17,6 @@ import (
 	"github.com/lockstep/lockstep/internal/base/safetext"
 	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/spf13/pflag"
-	"golang.org/x/term"
 )
 
 const statusUsage = `Show whether a cluster is healthy, and which groups lag most.
@@ -129,8 +127,8 @@ func (c *statusCommand) show(stdout io.Writer, report *status.Report) error {
 	if c.json {
 		return json.NewEncoder(stdout).Encode(report)
 	}
-	if screen, ok := safetext.Innermost(stdout).(*os.File); ok && term.IsTerminal(int(screen.Fd())) {
-		fmt.Fprint(screen, clearScreen)
+	if terminal.Is(stdout) {
+		fmt.Fprint(safetext.Innermost(stdout), clearScreen)
 	}
 	_, err := fmt.Fprintf(stdout, "%s\n%s\n", report.Time.Format(time.RFC3339),
 		report.Text(terminal.Columns(stdout)))

@@ -10,7 +10,6 @@ import (
 
 	"github.com/lockstep/lockstep/internal/base/safetext"
 	"github.com/lockstep/lockstep/internal/base/terminal"
-	"golang.org/x/term"
 )
 
 // status shows what long work is doing. A terminal gets one line that changes, and a log gets a
@@ -30,8 +29,7 @@ type status struct {
 func newStatus(w io.Writer) *status {
 	s := &status{w: w, began: time.Now(), done: make(chan struct{})}
 	every := 10 * time.Second
-	if file, ok := safetext.Innermost(w).(*os.File); ok && term.IsTerminal(int(file.Fd())) &&
-		os.Getenv("TERM") != "dumb" {
+	if terminal.Is(w) && os.Getenv("TERM") != "dumb" {
 		s.isTerminal, every = true, 250*time.Millisecond
 	}
 	s.wait.Go(func() {

@@ -11,6 +11,15 @@ import (
 	"golang.org/x/term"
 )
 
+// Is reports whether a reader or a writer is a terminal, or writes to one.
+func Is(stream any) bool {
+	if w, ok := stream.(io.Writer); ok {
+		stream = safetext.Innermost(w)
+	}
+	file, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(file.Fd()))
+}
+
 // Columns is the width of the terminal under w, else $COLUMNS, else 0.
 func Columns(w io.Writer) int {
 	if file, ok := safetext.Innermost(w).(*os.File); ok {

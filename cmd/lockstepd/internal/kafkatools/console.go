@@ -18,7 +18,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"golang.org/x/term"
 )
 
 // console is what the console producer and the console consumer have in common. Unlike the other
@@ -195,9 +194,4 @@ func (c *console) describeTopic(
 func isPermanent(err error) bool {
 	code, ok := errors.AsType[*kerr.Error](err)
 	return ok && !code.Retriable
-}
-
-func isTerminal(stream any) bool {
-	file, ok := stream.(*os.File)
-	return ok && term.IsTerminal(int(file.Fd()))
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/internal/base/safetext"
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -73,7 +74,7 @@ func (t *consumerTool) configureOutput() error {
 		return err
 	}
 	p.warnOfUnused(t.stderr)
-	if isTerminal(t.stdout) { // any producer could send it escape sequences
+	if terminal.Is(t.stdout) { // any producer could send it escape sequences
 		t.stdout = safetext.NewWriter(t.stdout)
 	}
 	return nil

@@ -64,22 +64,28 @@ func (p *positions) clear() {
 	clear(p.next)
 }
 
-// onAssigned applies auto.offset.reset where no offset is committed or retention has passed it. If
-// a lookup fails, the client library repeats it, and the first record sets the position.
+// onAssigned applies auto.offset.reset where no offset is committed or it is outside the log. If a
+// lookup fails, the client library repeats it, and the first record sets the position.
 func (p *positions) onAssigned(
 	ctx context.Context, assigned map[string]map[int32]kgo.Offset,
 ) (map[string]map[int32]kgo.Offset, error) {
 	if len(assigned) == 0 || p.config.reset == "none" {
 		return assigned, nil
 	}
-	starts, resets := p.lookUp(ctx, slices.Sorted(maps.Keys(assigned)))
+	starts, ends, resets := p.lookUp(ctx, slices.Sorted(maps.Keys(assigned)))
 	for topic, offsets := range assigned { // order: each alone
 		for index, offset := range offsets {
-			start, hasStart := starts.Lookup(topic, index)
-			reset, hasReset := resets.Lookup(topic, index)
-			isKnown := hasStart && hasReset && start.Err == nil && reset.Err == nil
-			if isKnown && offset.EpochOffset().Offset < start.Offset {
-				offsets[index] = kgo.NewOffset().At(reset.Offset)
+			lookUp := func(in kadm.ListedOffsets) (int64, bool) {
+				found, ok := in.Lookup(topic, index)
+				return found.Offset, ok && found.Err == nil
+			}
+			start, hasStart := lookUp(starts)
+			end, hasEnd := lookUp(ends)
+			committed := offset.EpochOffset()
+			// With a leader epoch the client library finds where the log was truncated.
+			isAfterEnd := hasEnd && committed.Offset > end && committed.Epoch < 0
+			if reset, ok := lookUp(resets); ok && (hasStart && committed.Offset < start || isAfterEnd) {
+				offsets[index] = kgo.NewOffset().At(reset)
 			}
 			if next := offsets[index].EpochOffset(); next.Offset >= 0 {
 				p.set(topicPartition{topic, index}, next)
@@ -89,22 +95,23 @@ func (p *positions) onAssigned(
 	return assigned, nil
 }
 
-// lookUp returns the log start offsets and the offsets of auto.offset.reset, as far as it can.
+// lookUp returns the logs' start and end offsets and those of auto.offset.reset, as far as it can.
 func (p *positions) lookUp(
 	ctx context.Context, topics []string,
-) (starts, resets kadm.ListedOffsets) {
+) (starts, ends, resets kadm.ListedOffsets) {
 	ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
 	defer cancel()
 	starts, _ = p.admin.ListStartOffsets(ctx, topics...)
+	ends, _ = p.admin.ListEndOffsets(ctx, topics...)
 	switch {
 	case p.config.reset == "earliest":
 		resets = starts
 	case p.config.readCommitted:
 		resets, _ = p.admin.ListCommittedOffsets(ctx, topics...)
 	default:
-		resets, _ = p.admin.ListEndOffsets(ctx, topics...)
+		resets = ends
 	}
-	return starts, resets
+	return starts, ends, resets
 }
 
 func (p *positions) byTopic() map[string]map[int32]kgo.EpochOffset {

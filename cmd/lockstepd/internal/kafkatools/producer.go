@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/base/terminal"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -111,7 +112,7 @@ func (t *producerTool) run(ctx context.Context) error {
 func (t *producerTool) readLines(ctx context.Context) <-chan inputLine {
 	input := bufio.NewReaderSize(os.Stdin, 64<<10)
 	reader := lineReader{input: input, limit: int(t.config.maxRequestSize)}
-	prompts := isTerminal(os.Stdin) && isTerminal(t.stdout)
+	prompts := terminal.Is(os.Stdin) && terminal.Is(t.stdout)
 	lines := make(chan inputLine)
 	go func() {
 		for {

@@ -34,6 +34,8 @@ type producerConfig struct {
 	bufferMemory   int
 	linger         time.Duration
 	maxBlock       time.Duration // the wait for the topic
+
+	isUnacknowledged bool // acks=0
 }
 
 func newProducerConfig(p *properties) (producerConfig, error) {
@@ -44,6 +46,7 @@ func newProducerConfig(p *properties) (producerConfig, error) {
 		maxBlock:       p.milliseconds("max.block.ms", defaultTimeout),
 	}
 	c.batchSize = min(max(p.size("batch.size", 16<<10), minBatchSize), c.maxRequestSize)
+	c.isUnacknowledged = p.oneOf("acks", "all", "-1", "1", "0") == "0"
 	requestTimeout := p.milliseconds("request.timeout.ms", 10*time.Second)
 	deliveryTimeout := p.milliseconds("delivery.timeout.ms", 2*time.Minute)
 	c.options = append(acksOptions(p),

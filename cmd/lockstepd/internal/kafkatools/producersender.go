@@ -33,7 +33,11 @@ type sender struct {
 }
 
 func newSender(c *console, config producerConfig) (s *sender, err error) {
-	s = &sender{console: c, config: config, isSync: c.has("sync")}
+	s = &sender{console: c, isSync: c.has("sync")}
+	if config.isUnacknowledged { // nothing would order the records of two connections
+		config.batchSize = config.maxRequestSize
+	}
+	s.config = config
 	common := slices.Clip(append(config.options, kgo.DefaultProduceTopic(c.topic)))
 	s.batching, err = c.newClientWith(append(common,
 		kgo.ProducerBatchMaxBytes(config.batchSize),

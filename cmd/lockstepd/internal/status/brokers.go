@@ -22,7 +22,7 @@ func (s *survey) visit(b *Broker) {
 	default:
 		b.State = Up
 	}
-	if b.State == Up {
+	if b.State == Up && s.firstAt(b) == b {
 		s.mu.Lock()
 		s.links[b.ID] = link
 		s.mu.Unlock()

@@ -30,6 +30,7 @@ const (
 // diagnose fills in Problems and Totals. It does no I/O.
 func (r *Report) diagnose(maxDiskUse int) {
 	r.checkQuorum()
+	r.checkAddresses()
 	for _, b := range r.Brokers {
 		r.checkBroker(b)
 		r.checkDisks(b, maxDiskUse)
@@ -47,7 +48,13 @@ func (r *Report) add(p Problem) { r.Problems = append(r.Problems, p) }
 // isSilence reports whether a request has failed without any response.
 func isSilence(err error) bool {
 	_, isNetwork := errors.AsType[*net.OpError](err)
-	return isNetwork || errors.Is(err, errTimeout)
+	return isNetwork && !isTLSAlert(err) || errors.Is(err, errTimeout)
+}
+
+// isTLSAlert reports whether a broker has rejected the handshake.
+func isTLSAlert(err error) bool {
+	network, ok := errors.AsType[*net.OpError](err)
+	return ok && network.Op == "remote error"
 }
 
 // describe is an error without the client library's wrapping and advice.
@@ -74,6 +81,8 @@ func noBroker(err error) Problem {
 	switch {
 	case isUntrusted:
 		p.Cause = "the truststore in --command-config lacks the CA, or the certificate is wrong"
+	case isTLSAlert(err):
+		p.Cause = "the broker needs a client certificate, or rejects the one in --command-config"
 	case errors.Is(err, kerr.SaslAuthenticationFailed):
 		p.Cause = "the user or the password in --command-config is wrong"
 	case errors.Is(err, errTimeout):
@@ -113,6 +122,29 @@ func (r *Report) checkQuorum() {
 			})
 		}
 	}
+}
+
+func (r *Report) checkAddresses() {
+	for _, b := range r.Brokers {
+		if first := r.firstAt(b); first != b {
+			r.add(Problem{
+				Kind: "broker-shares-address", Severity: Error, Page: pageStart,
+				Text: fmt.Sprintf("brokers %d and %d both advertise %s, so clients reach only one",
+					first.ID, b.ID, b.Address),
+				Cause: "the nodes have the same advertised.listeners",
+			})
+		}
+	}
+}
+
+// firstAt returns the first unfenced broker with the address of an unfenced one, or that broker.
+func (r *Report) firstAt(b *Broker) *Broker {
+	for _, other := range r.Brokers {
+		if !b.isFenced && !other.isFenced && other.Address == b.Address {
+			return other
+		}
+	}
+	return b
 }
 
 func (r *Report) checkBroker(b *Broker) {

@@ -3,6 +3,7 @@ package status
 import (
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"slices"
 	"strings"
@@ -18,7 +19,7 @@ func healthy(brokers int) *Report {
 	r := &Report{Cluster: "c", Quorum: &Quorum{Leader: 1}}
 	for id := range int32(brokers) {
 		r.Brokers = append(r.Brokers, &Broker{
-			ID: id + 1, Rack: fmt.Sprint("r", id%2), State: Up, Replicas: 1,
+			ID: id + 1, Rack: fmt.Sprint("r", id%2), Address: fmt.Sprint("n", id), State: Up, Replicas: 1,
 			Disks: []Disk{{Path: "/d", Total: 1e12, Free: 5e11}},
 		})
 	}
@@ -71,6 +72,8 @@ var mishaps = []mishap{
 	{"a broker has just crashed", func(r *Report) { r.fail(Unreachable, 2) }, []string{
 		"broker-unreachable: has stopped", "partitions-under-replicated: broker 2 is unreachable",
 	}},
+	{"two brokers advertise one address", func(r *Report) { r.broker(3).Address = "n0" },
+		[]string{"broker-shares-address: advertised.listeners"}},
 	{"a follower lags", func(r *Report) { r.fail(Up, 2) },
 		[]string{"partitions-under-replicated: broker 2 is running, but"}},
 	{"an election waits", func(r *Report) { r.partitions[0].leader = -1 },
@@ -120,6 +123,13 @@ func TestEachMishapIsNamedWithItsCause(t *testing.T) {
 		}) {
 			t.Errorf("%s: got %+v, want %q", m.name, got, m.want)
 		}
+	}
+}
+
+func TestRejectedHandshakeIsNoSilence(t *testing.T) {
+	alert := &net.OpError{Op: "remote error", Err: errors.New("tls: certificate required")}
+	if p := noBroker(alert); isSilence(alert) || !strings.Contains(p.Cause, "client certificate") {
+		t.Errorf("%+v", p)
 	}
 }
 
