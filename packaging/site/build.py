@@ -61,7 +61,7 @@ def build(root: Path, mdbook: str, playground: Path, out: Path) -> None:
     with tempfile.TemporaryDirectory(prefix="lockstep-site-") as work:
         images = [file for file in files if file.startswith("docs/images/")]
         site = render(root, mdbook, pages + images, summary(tasks), Path(work))
-        shutil.copy(playground, site / PLAYGROUND)
+        (site / PLAYGROUND).write_bytes(with_manual_link(playground.read_bytes()))
         shutil.copy(root / "LICENSE", site)
         sources = Sources(root, files, site)
         for page in pages:
@@ -69,6 +69,12 @@ def build(root: Path, mdbook: str, playground: Path, out: Path) -> None:
         fail_on(sorted(set(link_errors(site))))
         shutil.rmtree(out, ignore_errors=True)
         shutil.copytree(site, out)
+
+
+def with_manual_link(playground: bytes) -> bytes:
+    """Returns the web UI with the element that turns on its links to the manual."""
+    link = f'<link rel="help" href="{page_of(INDEX)}">\n'
+    return playground.replace(b"<title>", link.encode() + b"<title>", 1)
 
 
 def fail_on(errors: list[str]) -> None:

@@ -2,6 +2,7 @@
 
 import { Button } from "./button.tsx";
 import { compare } from "./compare.tsx";
+import { ManualLink } from "./manual.tsx";
 import { isComparison } from "./presets.ts";
 import { hasRule } from "./rule.ts";
 import { isTask } from "./schedule.ts";
@@ -19,6 +20,7 @@ export function Header() {
   return (
     <header>
       <h1>Lockstep</h1>
+      <ManualLink />
       {!isTask(text) && !hasRule(text) && (
         <nav class="controls" aria-label="Views">
           <Button idle={isComparison(text)} onClick={compare}>Compare AP and CP</Button>

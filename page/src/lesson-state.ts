@@ -4,7 +4,7 @@ import { computed, effect, signal } from "@preact/signals";
 import told from "../out/lessons.txt";
 import { moveTo, pointed, show } from "./drive.ts";
 import { helper } from "./simulator.ts";
-import { busy, goOn, now, playing, recording, schedule } from "./state.ts";
+import { busy, goOn, now, playing, recording, schedule, trouble } from "./state.ts";
 import { normalized, withoutEnd } from "./schedule.ts";
 
 /** The lesson package's View in Go. */
@@ -39,6 +39,8 @@ export const chosen = signal<ReadonlySet<number>>(new Set());
 export const grade = signal<Grade | null>(null);
 export const loading = signal(false);
 export const problem = signal("");
+/** Counts the starts of a task, each of which resets its fields. */
+export const attempt = signal(0);
 
 /** What names the lesson for the simulator: its id, or the text of one's own. */
 let source = "";
@@ -134,14 +136,23 @@ export async function beginTask(): Promise<void> {
   if (!l?.task) return;
   begun = withoutEnd(normalized(beginning(l.task)));
   grade.value = null;
+  attempt.value++;
   await show(begun);
   goOn();
 }
+
+// A grade, or the reason why there is none, holds only for the schedule that was graded.
+effect(() => {
+  void schedule.value;
+  grade.value = null;
+  problem.value = "";
+});
 
 // Whatever a student does in a task is graded as soon as its run is over.
 effect(() => {
   const text = withoutEnd(schedule.value);
   if (!inTask.value || busy.value || !recording.value || text === begun) return;
+  if (trouble.value) return; // the schedule did not run
   void ask<Grade>("grade", source, text).then((g) => { if (g && withoutEnd(schedule.value) === text) grade.value = g.idle ? null : g; });
 });
 

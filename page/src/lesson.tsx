@@ -1,9 +1,9 @@
 // The panel of lessons: what to see at this moment of the run, a question, and a task.
 
 import { useEffect, useRef } from "preact/hooks";
-import { at, beginTask, chosen, close, goTo, grade, inTask, lesson, lessons, loading, open, problem, step, type Setting, type Step, type Task } from "./lesson-state.ts";
-import { act, schedule } from "./state.ts";
-import { setting, withSetting } from "./schedule.ts";
+import { at, attempt, beginTask, chosen, close, goTo, grade, inTask, lesson, lessons, loading, open, problem, step, type Step, type Task } from "./lesson-state.ts";
+import { LessonLink } from "./manual.tsx";
+import { TaskField } from "./task-field.tsx";
 import { textOf } from "./textfile.ts";
 
 async function openFile(file: File | undefined): Promise<void> {
@@ -41,21 +41,11 @@ function Question({ of }: { of: Step }) {
   );
 }
 
-function Change({ of }: { of: Setting }) {
-  const value = setting(schedule.value, of.verb, of.key) || of.value;
-  const change = (to: string): void => { void act(withSetting(schedule.value, of.verb, of.key, to.trim())); };
-  const name = `${of.verb} ${of.key}`;
-  if (of.value === "true" || of.value === "false") {
-    return <label>{name} <select value={value} onChange={(e) => { change(e.currentTarget.value); }}><option>false</option><option>true</option></select></label>;
-  }
-  return <label>{name} <input value={value} size={8} onChange={(e) => { change(e.currentTarget.value); }} /></label>;
-}
-
 function Graded() {
   const g = grade.value;
   if (!g) return <p role="status">{loading.value ? "Checking your run…" : ""}</p>;
   return (
-    <div role="status">
+    <div class="grade" role="status">
       <p><strong class={g.passed ? "good" : "bad"}>{g.passed ? "✓ Solved! Hand in the link in the address bar." : "✗ Not yet."}</strong></p>
       <ul>
         {g.goals?.map((goal) => <li key={goal.goal}>{goal.met ? "✓" : "✗"} {goal.goal}: it is {goal.is}</li>)}
@@ -70,7 +60,9 @@ function TaskView({ task }: { task: Task }) {
     <>
       {task.text.map((p) => <p key={p}><strong>{p}</strong></p>)}
       {task.faults && <p>Move to a moment, and inject a fault there.</p>}
-      <div class="changes">{task.settings.map((s) => <Change key={s.verb + s.key} of={s} />)}</div>
+      <div class="changes" key={attempt.value}>
+        {task.settings.map((s) => <TaskField key={s.verb + s.key} of={s} />)}
+      </div>
       <Graded />
       {task.hint && <details><summary>Hint</summary><p>{task.hint}</p></details>}
     </>
@@ -99,6 +91,7 @@ function Page() {
           ? <button type="button" onClick={() => { void beginTask(); }}>Restart the task</button>
           : <button type="button" disabled={at.value >= last} onClick={() => { void goTo(at.value + 1); }}>{at.value === last - 1 && l.task ? "To your task" : "Next"}</button>}
         <button type="button" onClick={close}>Close the lesson</button>
+        <LessonLink id={l.id} />
       </div>
     </section>
   );

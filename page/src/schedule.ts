@@ -89,9 +89,13 @@ export function microseconds(duration: string): number {
   return [...duration.matchAll(/([\d.]+)(h|ms|m|s|µs|ns)/g)].reduce((sum, [, n, unit]) => sum + Number(n) * units[unit], 0);
 }
 
+/** Whether a key belongs on a line of its verb. Each property has a line of its own. */
+const belongsOn = (line: string, key: string): boolean =>
+  !hasVerb(line, "property") || key in fieldsOf(line);
+
 /** The value of a key on the first line that begins with a verb; empty if there is none. */
 export function setting(text: string, verb: string, key: string): string {
-  const line = text.split("\n").find((l) => l.startsWith(`${verb} `)) ?? "";
+  const line = text.split("\n").find((l) => l.startsWith(`${verb} `) && belongsOn(l, key)) ?? "";
   const field = line.split(" ").find((f) => f.startsWith(`${key}=`)) ?? "";
   return field.slice(key.length + 1);
 }
@@ -104,7 +108,8 @@ export function withField(line: string, key: string, value: string): string {
 
 /** Changes a key on all lines that begin with a verb. */
 export function withSetting(text: string, verb: string, key: string, value: string): string {
-  return mapLines(withoutEnd(text), verb, (line) => withField(line, key, value));
+  return mapLines(withoutEnd(text), verb, (line) =>
+    (belongsOn(line, key) ? withField(line, key, value) : line));
 }
 
 /** The digest that a schedule says its run ends with; empty if it says none. */

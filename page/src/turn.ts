@@ -2,7 +2,7 @@
 
 import { effect, signal } from "@preact/signals";
 import { helper } from "./simulator.ts";
-import { faults, setting, withSetting } from "./schedule.ts";
+import { faults, isTask, setting, withSetting } from "./schedule.ts";
 import { apRun, recording } from "./state.ts";
 import type { Recording, Writer } from "./recording.ts";
 
@@ -22,6 +22,7 @@ export function change(text: string, verb: string, key: string, value: string): 
   const changed = withSetting(text, verb, key, value);
   // A producer that does not wait for all cannot be idempotent.
   if (key !== "acks") return changed;
+  if (value === "-1" && isTask(text)) return changed; // the task may not allow idempotence
   return withSetting(changed, "producer", "idempotent", String(value === "-1"));
 }
 

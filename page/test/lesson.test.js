@@ -6,6 +6,7 @@ import { deflateRawSync } from "node:zlib";
 import { chromium } from "playwright-core";
 
 const page = new URL("../out/lockstep.html", import.meta.url);
+const lessons = JSON.parse(await readFile(new URL("../out/lessons.txt", import.meta.url), "utf8"));
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium", args: ["--no-sandbox"] });
 test.after(() => browser.close());
 
@@ -119,7 +120,7 @@ test("a setting is changed by keyboard, and saves all records", async () => {
 test("a list is changed by keyboard, and no record is there twice", async () => {
   const tab = await open();
   await takeLesson(tab, /^Retries and idempotent producers$/, [/^Retry, at the risk/]);
-  await reach(tab, /^producer idempotent/);
+  await reach(tab, /^producer enable\.idempotence/);
   await tab.keyboard.press("ArrowDown");
   await solved(tab);
   const answer = new URL(tab.url()).hash; // it opens as the same task, with the answer
@@ -151,7 +152,6 @@ test("a lesson of one's own says where it is wrong, and opens when it is right",
 });
 
 test("a lesson that points at the group or the metrics shows them with its text", async () => {
-  const lessons = JSON.parse(await readFile(new URL("../out/lessons.txt", import.meta.url), "utf8"));
   for (const thing of ["group", "meters"]) {
     const stepOf = (l) => l.steps.findIndex((s) => s.look === thing);
     const lesson = lessons.find((l) => stepOf(l) >= 0);
@@ -162,4 +162,122 @@ test("a lesson that points at the group or the metrics shows them with its text"
     const box = await tab.locator(`[data-thing="${thing}"]`).boundingBox();
     assert.ok(box.y < 600, `${thing} begins at ${box.y} px`);
   }
+});
+
+const linkTo = (schedule) => `#s=${deflateRawSync(schedule).toString("base64url")}`;
+
+async function openTask(id) {
+  const tab = await open(linkTo(lessons.find((l) => l.id === id).task.schedule));
+  await tab.getByText("Your task", { exact: true }).waitFor();
+  return tab;
+}
+
+/** The field whose label has a name. The label of a list also has the text of its options. */
+const field = (tab, name) => tab.locator(".changes label", { hasText: name }).locator("input, select");
+
+async function enter(tab, name, text) {
+  const input = field(tab, name);
+  if (await input.evaluate((e) => e.tagName) === "SELECT") return input.selectOption(text);
+  await input.fill(text);
+  return input.press("Enter");
+}
+
+/** Waits until a field is marked as invalid, and described by an alert with a text. */
+async function rejects(tab, name, text) {
+  const alert = tab.locator(".changes").getByRole("alert").filter({ hasText: text });
+  await alert.waitFor();
+  assert.equal(await field(tab, name).getAttribute("aria-invalid"), "true");
+  assert.equal(await field(tab, name).getAttribute("aria-describedby"), await alert.getAttribute("id"));
+  return alert;
+}
+
+// Each field of each task: its name, its first text, a student's answer, and its text after that.
+const tasks = {
+  "03-acks": [["acks", "1", "all", "all"], ["enable.idempotence", "false", "true", "true"]],
+  "04-high-watermark": [["replica.lag.time.max.ms", "4000", "1000", "1000"]],
+  "05-min-insync": [["min.insync.replicas", "2", "min.insync.replicas=1", "1"]],
+  "06-partition": [["metadata.max.age.ms", "20000", "1 second", "1000"]],
+  "07-unclean": [["unclean.leader.election.enable", "true", "false", "false"], ["min.insync.replicas", "1"]],
+  "08-power": [["flush.messages", "never", "flush.messages=1", "1"]],
+  "09-controllers": [["voters", "3", " 5 ", "5"]],
+  "10-duplicates": [["enable.idempotence", "false", "true", "true"]],
+  "11-transactions": [["transaction.timeout.ms", "10000", "1s", "1000"]],
+  "12-version-2": [["transaction.version", "1", "2", "2"]],
+  "13-cap": [["acks", "all", "acks=1", "1"]],
+  "14-pacelc": [["acks", "1"], ["link.delay", "60 ms", "2 ms", "2 ms"]],
+  "15-zones": [["replicas", "1,4,2", "1, 2, 3", "1,2,3"]],
+  "16-rebalance": [["auto.commit.interval.ms", "5000", "100", "100"], ["session.timeout.ms", "6000", "2 s", "2000"]],
+  "17-sites": [
+    ["voters", "3", "5", "5"], ["acks", "1", "ACKS=ALL", "all"], ["min.insync.replicas", "2"],
+    ["unclean.leader.election.enable", "false"],
+  ],
+  "18-bad-node": [["clock.max.skew.ms", "0", "300000", "300000"]],
+  "19-half-broken": [["broker.fast.failover.enable", "false", "true", "true"]],
+};
+
+for (const { id, task } of lessons.filter((l) => l.task.settings.length > 0)) {
+  test(`the task of ${id} is solved in its lesson's spelling`, async () => {
+    assert.equal(tasks[id].length, task.settings.length);
+    const tab = await openTask(id);
+    for (const [name, first, answer, shown] of tasks[id]) {
+      assert.equal(await field(tab, name).inputValue(), first);
+      if (!answer) continue;
+      await enter(tab, name, answer);
+      assert.equal(await field(tab, name).inputValue(), shown);
+    }
+    await solved(tab);
+  });
+}
+
+test("a value that is not allowed gets a message at its field, and no grade", async () => {
+  const tab = await openTask("03-acks");
+  await tab.setViewportSize({ width: 390, height: 600 });
+  await enter(tab, "enable.idempotence", "true");
+  await rejects(tab, "enable.idempotence", "Use false, or first set acks to all.");
+  assert.equal(await field(tab, "enable.idempotence").inputValue(), "false");
+  await enter(tab, "acks", "all");
+  await solved(tab);
+  const answer = tab.url();
+  await enter(tab, "acks", "two");
+  const alert = await rejects(tab, "acks", '"two" is not allowed. Use all, 1 or 0.');
+  const [box, panel] = [await alert.boundingBox(), await tab.locator(".lesson").boundingBox()];
+  assert.ok(box.y + box.height <= panel.y + panel.height, "the message is in view");
+  assert.equal(await field(tab, "acks").inputValue(), "two");
+  assert.ok(await tab.getByText("✓ Solved!").isHidden());
+  assert.equal(tab.url(), answer);
+  await isAccessible(tab);
+  await enter(tab, "acks", "0"); // turns idempotence off for producer 2
+  await tab.getByText("✗ Not yet.").waitFor();
+  await enter(tab, "acks", "");
+  await rejects(tab, "acks", "An empty value is not allowed.");
+  await tab.getByRole("button", { name: "Restart the task" }).click();
+  await tab.locator("[aria-invalid=true]").waitFor({ state: "detached" });
+  assert.equal(await field(tab, "acks").inputValue(), "1");
+});
+
+test("the list of acks solves a task too, and Undo removes the grade", async () => {
+  const tab = await openTask("17-sites");
+  await enter(tab, "voters", "5");
+  await tab.getByRole("combobox", { name: /^acks/ }).selectOption("-1");
+  await solved(tab);
+  for (let i = 0; i < 2; i++) await tab.getByRole("button", { name: "Undo" }).click();
+  assert.equal(await field(tab, "voters").inputValue(), "3");
+  assert.equal(await tab.locator(".grade").count(), 0);
+});
+
+test("the simulator's error appears at the field of any other setting", async () => {
+  const cluster = "for 5s\ntopic name=orders partitions=1 rf=3 min.isr=2\nproducer records=1\n";
+  const lesson = `lesson: Mine\nschedule:\n${cluster}at 2s:\nSee.\ntask: Do.\nchange: producer records\ngoal: lost = 0`;
+  const tab = await open(linkTo(`${lesson.replace(/^/gm, "#| ")}\nscenario lesson/mine\nseed 1\n${cluster}`));
+  await enter(tab, "records", "many");
+  await rejects(tab, "records", "Use a whole number.");
+  await enter(tab, "records", "0");
+  await rejects(tab, "records", "records must be above 0");
+  await enter(tab, "records", "2");
+  await solved(tab);
+});
+
+test("the file alone has no link to the manual", async () => {
+  const tab = await openTask("03-acks");
+  assert.equal(await tab.getByRole("link", { name: /manual/i }).count(), 0);
 });

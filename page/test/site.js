@@ -73,6 +73,25 @@ test("the sidebar leads to the playground, whose simulator runs", async (t) => {
   await tab.locator(".difference", { hasText: /^AP / }).waitFor();
 });
 
+test("the playground and each of its lessons link to the manual", async (t) => {
+  const tab = await open(t, "playground.html");
+  const targets = [];
+  await tab.getByText("Lessons", { exact: true }).click();
+  for (const title of await tab.locator(".lessons").first().locator("li").allInnerTexts()) {
+    await tab.getByRole("button", { name: title, exact: true }).click();
+    targets.push(await tab.getByRole("link", { name: "More in the manual" }).getAttribute("href"));
+    await tab.getByRole("button", { name: "Close the lesson" }).click();
+    await tab.getByText("Lessons", { exact: true }).click();
+  }
+  assert.notEqual(targets.length, 0);
+  await tab.getByRole("link", { name: "Manual", exact: true }).click();
+  await tab.getByRole("heading", { name: "Manual" }).waitFor();
+  for (const target of targets) {
+    await tab.goto(target);
+    assert.equal(await tab.locator(new URL(target).hash || "main").count(), 1, target);
+  }
+});
+
 test("no page is wider than a phone", async (t) => {
   const tab = await open(t, "index.html", 390);
   const docs = readdirSync(new URL("docs", site)).filter((name) => name.endsWith(".html"));
