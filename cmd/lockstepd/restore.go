@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/container"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/admin/backup"
 	"github.com/lockstep/lockstep/internal/admin/osseam"
@@ -21,6 +22,7 @@ type restoreOptions struct {
 	json    bool
 
 	withoutTiering bool
+	inContainer    bool
 }
 
 // runRestore is "lockstepd restore": exit code 0 if the node can start with what the backup has, 1 if not, 2 if it was asked for in a wrong way.
@@ -29,6 +31,8 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 	flags := pflag.NewFlagSet("lockstepd restore", pflag.ContinueOnError)
 	flags.StringVarP(&o.node.config, "config", "c", "", "the node's server.properties `file`; default: a single node in ./lockstep-data, as lockstepd runs it without a file")
 	flags.StringArrayVar(&o.node.set, "set", nil, "override one key: `key=value`; may be repeated")
+	flags.BoolVar(&o.inContainer, "container", false, "take the node's settings from the "+
+		"environment, as lockstepd container does")
 	flags.Int32SliceVar(&o.brokers, "brokers", nil, "`ids` of all brokers of the restored cluster; default: those of the backup, or the single node")
 	o.addClusterFlags(flags, "backup")
 	flags.BoolVar(&o.json, "json", false, "print what was restored as JSON")
@@ -111,14 +115,35 @@ func restoreFrom(path string, r backup.RestoreOptions) (*backup.Manifest, error)
 }
 
 func (o *restoreOptions) read(stderr io.Writer) (r backup.RestoreOptions, err error) {
-	configs, err := o.node.configs(func(warning string) { fmt.Fprintf(stderr, "lockstepd: warning: %s\n", warning) })
+	cfg, err := o.load(func(warning string) { fmt.Fprintf(stderr, "lockstepd: warning: %s\n", warning) })
 	if err == nil {
 		err = o.resolveUsers()
 	}
 	if err != nil {
 		return r, err
 	}
-	return o.optionsFor(configs[0], stderr)
+	return o.optionsFor(cfg, stderr)
+}
+
+// load reads the node's configuration.
+func (o *restoreOptions) load(warn func(string)) (*config.Config, error) {
+	if !o.inContainer {
+		configs, err := o.node.configs(warn)
+		if err != nil {
+			return nil, err
+		}
+		return configs[0], nil
+	}
+	if o.node.config != "" || o.node.set != nil {
+		return nil, errors.New("restore: --container excludes --config and --set")
+	}
+	variables, _ := containerVariables(nil) // fails only for arguments
+	env := container.Environment{Variables: variables, Parse: parseConfigWith}
+	node, warnings, err := container.Load(env)
+	for _, warning := range warnings {
+		warn(warning)
+	}
+	return node.Config, err
 }
 
 func (o *restoreOptions) optionsFor(cfg *config.Config, stderr io.Writer) (

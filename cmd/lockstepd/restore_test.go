@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -148,4 +149,28 @@ func TestWhatRootRestoresIsTheNodes(t *testing.T) {
 	if err != nil || files < 5 {
 		t.Error(files, err)
 	}
+}
+
+func TestRestoreTakesTheSettingsOfAContainer(t *testing.T) {
+	t.Parallel()
+	source := single(t)
+	createTopic(t, newClient(t, []string{source.addr()}), 2, 1, "1")
+	w := startWorkload(t, []string{source.addr()}, 2)
+	w.awaitProgressEverywhere(100)
+	w.stop()
+	dir := backUp(t, []string{source.addr()})
+	source.kill()
+
+	p := standbyContainer(t, "", "KAFKA_CONTROLLER_QUORUM_VOTERS=1@127.0.0.1:{port}")
+	p.env = slices.DeleteFunc(p.env, isStandbyVariable)
+	code, out := execIn(p, "restore", dir, "--container", "--set", "node.id=2")
+	if code != exitUsage || !strings.Contains(out, "--container excludes") {
+		t.Errorf("with --set: exit code %d: %s", code, out)
+	}
+	if code, out := execIn(p, "restore", dir, "--container"); code != exitOK {
+		t.Fatalf("exit code %d: %s", code, out)
+	}
+	p.start()
+	p.awaitReady()
+	w.verify([]string{p.addr()})
 }
