@@ -1,7 +1,7 @@
 # Three brokers for tests, at localhost:9092, localhost:9192 and localhost:9292. Other containers of the
 # project connect to kafka-1:19092.
 x-kafka: &kafka
-  image: lockstep/kafka
+  image: localhost/lockstep/kafka
   environment: &environment
     CLUSTER_ID: 5L6g3nShT-eMCtK--X86sw
     KAFKA_PROCESS_ROLES: broker,controller

@@ -22,10 +22,15 @@ import (
 	"github.com/lockstep/lockstep/internal/base/release"
 )
 
+// defaultNames begin with the registry localhost, so that an engine without the image does not pull
+// a stranger's from Docker Hub. The last name spares that to files which still use it.
+const defaultNames = "localhost/lockstep/kafka:" + release.Number +
+	",localhost/lockstep/kafka:latest,docker.io/lockstep/kafka:latest"
+
 func main() {
 	root := flag.String("root", "", "the directory that becomes the image's root")
 	out := flag.String("out", "", "the archive to write")
-	name := flag.String("name", "lockstep/kafka:latest", "the image's name")
+	name := flag.String("name", defaultNames, "the image's names, with commas between them")
 	arch := flag.String("arch", "amd64", "the architecture of what is in it")
 	stamp := flag.Int64("time", 0, "when all of it was made, in Unix seconds")
 	flag.Parse()
@@ -55,18 +60,32 @@ func run(root, out, name, arch string, made time.Time) error {
 	manifest := a.addJSON("application/vnd.oci.image.manifest.v1+json", object{
 		"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json", "config": config, "layers": []descriptor{blob},
 	})
-	manifest.Annotations = map[string]string{
-		"io.containerd.image.name": "docker.io/" + name, "org.opencontainers.image.ref.name": name[strings.LastIndexByte(name, ':')+1:],
-	}
+	names := strings.Split(name, ",")
 	a.addFile("oci-layout", marshal(object{"imageLayoutVersion": "1.0.0"}))
-	a.addFile("index.json", marshal(object{"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": []descriptor{manifest}}))
+	a.addFile("index.json", marshal(object{"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": named(manifest, names)}))
 	// Versions of docker load before 25 go by this.
-	a.addFile("manifest.json", marshal([]object{{"Config": config.path(), "RepoTags": []string{name}, "Layers": []string{blob.path()}}}))
+	a.addFile("manifest.json", marshal([]object{{"Config": config.path(), "RepoTags": names, "Layers": []string{blob.path()}}}))
 	content, err := a.end()
 	if err != nil {
 		return err
 	}
 	return os.WriteFile(out, content, 0o644)
+}
+
+// named returns the entries of the index, one for each name of the image.
+func named(manifest descriptor, names []string) (entries []descriptor) {
+	for _, name := range names {
+		registry, _, hasPath := strings.Cut(name, "/")
+		if !hasPath || registry != "localhost" && !strings.ContainsAny(registry, ".:") {
+			name = "docker.io/" + name
+		}
+		manifest.Annotations = map[string]string{
+			"io.containerd.image.name":          name,
+			"org.opencontainers.image.ref.name": name,
+		}
+		entries = append(entries, manifest)
+	}
+	return entries
 }
 
 type object map[string]any

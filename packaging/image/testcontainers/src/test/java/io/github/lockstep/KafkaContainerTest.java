@@ -19,7 +19,7 @@ import org.testcontainers.utility.DockerImageName;
 /** The container of testcontainers' module for apache/kafka, with this image in its place. */
 class KafkaContainerTest {
     private static final DockerImageName IMAGE =
-            DockerImageName.parse("lockstep/kafka:latest").asCompatibleSubstituteFor("apache/kafka");
+            DockerImageName.parse("localhost/lockstep/kafka:latest").asCompatibleSubstituteFor("apache/kafka");
 
     @Test
     void recordsComeBack() throws Exception {
