@@ -3,12 +3,16 @@
 #
 #   kubectl apply -f lockstep.yaml
 #
+# No public registry has the image. Load dist/lockstep-image.tar of "make image" into each machine,
+# or push it to your registry and change the image below.
+#
 # The ordinal of a pod is its node id. Nodes 0 to 2 are brokers and controllers; further nodes are
 # brokers only. Clients in the cluster connect to lockstep:9092. Before the first start, and never
 # after it, change CLUSTER_ID; lockstepd random-uuid makes one.
 #
 # Keep replicas at 3 or more. After raising it, run "lockstep-admin rebalance --execute" in a pod.
 # Before lowering it, run "lockstep-admin decommission ID... --execute" for the highest ordinals.
+# Nothing checks that you did.
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -191,7 +195,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: "lockstep"}
       containers:
         - name: lockstep
-          image: "lockstep/kafka:latest"
+          image: "localhost/lockstep/kafka:1.6.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -223,6 +227,10 @@ spec:
             - {name: kafka, containerPort: 9092}
             - {name: controller, containerPort: 9093}
             - {name: http, containerPort: 9094}
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5
           startupProbe:
             # Logs that were not closed are read again, which may take an hour.
             httpGet: {path: /startupz, port: http}
@@ -235,10 +243,6 @@ spec:
             failureThreshold: 6
             # A node that hangs never becomes safe to stop.
             terminationGracePeriodSeconds: 30
-          readinessProbe:
-            httpGet: {path: /readyz, port: http}
-            periodSeconds: 5
-            timeoutSeconds: 5
           lifecycle:
             preStop:
               exec:

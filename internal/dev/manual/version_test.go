@@ -22,6 +22,7 @@ func TestEveryPlaceHasTheSameVersion(t *testing.T) {
 		"clients/typescript/e2e/package-lock.json": `"lockstep-kafka",\s+"version": "(.*)"`,
 		"packaging/helm/lockstep/Chart.yaml":       `(?m)^(?:version|appVersion): (.*)`,
 		"docs/install.md":                          `lockstep[a-z0-9-]*?[-:](\d+\.\d+\.\d+)`,
+		"docs/kubernetes.md":                       `(?:kafka:|version: )(\d+\.\d+\.\d+)`,
 		"docs/upgrades.md":                         `\| (\S+) \| this tree \|`,
 	} {
 		matches := regexp.MustCompile(pattern).FindAllStringSubmatch(read(t, file), -1)

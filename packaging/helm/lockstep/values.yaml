@@ -1,21 +1,36 @@
 # The chart's values and their defaults. docs/kubernetes.md has the procedures.
 
 image:
-  repository: lockstep/kafka
-  tag: latest
+  # Required, such as registry.example.com/lockstep/kafka. No public registry has the image.
+  repository: ""
+  tag: "" # empty: the chart's version
   pullPolicy: IfNotPresent
   pullSecrets: [] # names of Secrets
 
-# Empty: derived from the namespace and the release's name. It cannot change later.
+# The NAME of the objects below. Empty: the release's name. Set it if this chart is a dependency,
+# because the application's Service and pods may have that name, too. Do not change it later:
+# another name is another cluster, with empty volumes.
+fullnameOverride: ""
+
+# The value "enabled" is free for the condition of a chart that depends on this one. It has no
+# default, which would override that chart's tags.
+
+# Empty: derived from the namespace and NAME. It cannot change later.
 clusterId: ""
 
-# The pods RELEASE-0, RELEASE-1 and so on. The ordinal of a pod is its node id.
+# The pods NAME-0, NAME-1 and so on. The ordinal of a pod is its node id.
 brokers:
+  # A lower count deletes the pods with the highest ids, even if they have replicas. Their volumes
+  # stay. "helm upgrade" rejects that unless decommissioned lists them. Argo CD, "helm template",
+  # "helm rollback" and "kubectl scale" DO NOT, unless admissionPolicy is true.
   count: 3
-  # The ids that "lockstep-admin decommission" has emptied. A lower count removes only these.
+  # The ids that "lockstep-admin decommission" has emptied. Nothing verifies that they are empty.
   decommissioned: []
+  # Makes the API server reject such a count, whichever tool sends it. Needs Kubernetes 1.30, and
+  # the permission to create a ValidatingAdmissionPolicy and its binding, which have no namespace.
+  admissionPolicy: false
   storage:
-    size: 10Gi
+    size: 10Gi # an upgrade alone cannot change it: see "Enlarge the volumes"
     className: "" # empty: the default storage class
   resources:
     requests: {cpu: 500m, memory: 512Mi}
@@ -28,7 +43,7 @@ brokers:
 controllers:
   count: 3
   # false: the first brokers are also the controllers, and the values below have no effect.
-  # true: the pods RELEASE-controller-0 and so on are, with node ids from 1000.
+  # true: the pods NAME-controller-0 and so on are, with node ids from 1000.
   separate: false
   storage:
     size: 5Gi
@@ -56,12 +71,24 @@ safeRestartTimeoutSeconds: 200
 # Lets evictions take one broker and one separate controller at a time.
 disruptionBudget: true
 
+# The pods mount their volumes, but run no node and are not ready. "lockstep-restore" needs that.
+maintenance: false
+
+# Limits the connections to the nodes. The nodes still reach each other, anyone reaches the external
+# listener, and outgoing connections are not limited. Each list is the "from" of a NetworkPolicy,
+# except that an empty list admits nothing.
+networkPolicy:
+  enabled: false
+  clients: [{podSelector: {}}] # port 9092; the default is all pods of this namespace
+  metrics: [{namespaceSelector: {}}] # port 9094; the default is all pods
+  standbys: [] # of this cluster: port 9092, and 9093 for --credentials
+
 # TLS on all listeners. Set one of secret and certManager.issuer.
 tls:
   # A Secret with tls.key, tls.crt and ca.crt. The certificate needs these names:
-  #   RELEASE.NAMESPACE.svc
-  #   *.RELEASE-nodes.NAMESPACE.svc
-  #   *.RELEASE-controller-nodes.NAMESPACE.svc, with separate controllers
+  #   NAME.NAMESPACE.svc
+  #   *.NAME-nodes.NAMESPACE.svc
+  #   *.NAME-controller-nodes.NAMESPACE.svc, with separate controllers
   #   external.host of each broker
   secret: ""
   certManager:
@@ -77,7 +104,7 @@ auth:
   acls: true # false: every user may do everything
   superUsers: [admin]
 
-# A listener for clients outside Kubernetes, with the Service RELEASE-ID-external for each broker.
+# A listener for clients outside Kubernetes, with the Service NAME-ID-external for each broker.
 external:
   # The name under which clients reach a broker, such as "kafka-{id}.example.com". Empty: none.
   host: ""
@@ -119,6 +146,9 @@ serviceAccountName: ""
 priorityClassName: ""
 podAnnotations: {}
 podLabels: {}
+# true leaves out the ids of podSecurityContext that are 1000, so that OpenShift assigns them.
+# auto: true if the cluster has the API security.openshift.io/v1, which "helm template" cannot see.
+openShift: auto
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1000

@@ -1,12 +1,24 @@
 {{/* Each template here lists the problems that it finds. config.yaml fails with them. */}}
 
 {{- define "lockstep.checks" -}}
+{{- include "lockstep.checkImage" . }}
 {{- include "lockstep.checkCounts" . }}
 {{- include "lockstep.checkConfig" . }}
 {{- include "lockstep.checkAccess" . }}
 {{- include "lockstep.checkFeatures" . }}
 {{- include "lockstep.checkStandby" . }}
 {{- include "lockstep.checkUpgrade" . }}
+{{- include "lockstep.checkRenaming" . }}
+{{- end }}
+
+{{- define "lockstep.checkImage" -}}
+{{- if not .Values.image.repository }}
+- image.repository is required, because no public registry has Lockstep's image. Build it with
+  "make image", push it with the tag {{ .Chart.AppVersion }}, and set a value such as
+  registry.example.com/lockstep/kafka.
+{{- else if and (not .Values.image.tag) (regexMatch "[:@][^/]*$" .Values.image.repository) }}
+- image.repository is {{ .Values.image.repository }}. Move its tag to image.tag.
+{{- end }}
 {{- end }}
 
 {{- define "lockstep.checkCounts" -}}
@@ -88,8 +100,9 @@
 {{- end }}
 
 {{- define "lockstep.checkFeatures" -}}
-{{- if not (regexMatch "^[a-z][-a-z0-9]{0,39}$" .Release.Name) }}
-- The release's name must begin with a letter, and have no dot and at most 40 characters.
+{{- if not (regexMatch "^[a-z][-a-z0-9]{0,39}$" (include "lockstep.name" .)) }}
+- The name {{ include "lockstep.name" . }}, from fullnameOverride or the release, must begin with a
+  letter, and have at most 40 lower-case letters, digits and dashes.
 {{- end }}
 {{- if hasKey (.Values.podLabels | default dict) "app.kubernetes.io/name" }}
 - podLabels: the chart selects pods by app.kubernetes.io/name; remove it.
@@ -105,6 +118,9 @@
 {{- else if and (not .bucket) (or .region .endpoint .prefix .credentialsSecret) }}
 - The values in tieredStorage have no effect without tieredStorage.bucket.
 {{- end }}
+{{- end }}
+{{- if and .Values.brokers.admissionPolicy (semverCompare "<1.30.0-0" $version) }}
+- brokers.admissionPolicy needs Kubernetes 1.30, but this is {{ $version }}.
 {{- end }}
 {{- if and .Values.monitoring.rules (not .Values.monitoring.serviceMonitor) }}
 - monitoring.rules needs monitoring.serviceMonitor, or the alerts have no data.
@@ -125,7 +141,7 @@
 
 {{/* Compares the values with the running cluster, which "helm template" cannot see. */}}
 {{- define "lockstep.checkUpgrade" -}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "lockstep.name" .) }}
 {{- $env := dict "ADMIN_PROTOCOL" "PLAINTEXT" }}
 {{- range (first .spec.template.spec.containers).env }}
 {{- $_ := set $env .name (.value | default "") }}
@@ -163,6 +179,19 @@
 - brokers.count removes broker {{ . }}. Run "lockstep-admin decommission {{ . }} --execute" in a
   pod, and then list the id in brokers.decommissioned.
 {{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* A dependency with an alias may be a second cluster, next to one with the release's name. */}}
+{{- define "lockstep.checkRenaming" -}}
+{{- $name := include "lockstep.name" . }}
+{{- if and .Release.IsUpgrade (eq .Chart.Name "lockstep") (ne $name .Release.Name) }}
+{{- $old := lookup "v1" "Service" .Release.Namespace (print .Release.Name "-nodes") }}
+{{- $component := dig "metadata" "labels" "app.kubernetes.io/component" "" $old }}
+{{- $new := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if and (eq $component "lockstep-nodes") (not $new) }}
+- fullnameOverride would replace the cluster {{ .Release.Name }} with an empty one. Remove it.
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,6 +1,11 @@
+{{/* The name of the brokers' StatefulSet, with which the names of all other objects begin. */}}
+{{- define "lockstep.name" -}}
+{{- .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
 {{/* The Secret with the certificate; empty without TLS. */}}
 {{- define "lockstep.tlsSecret" -}}
-{{- if .Values.tls.certManager.issuer }}{{ .Release.Name }}-tls
+{{- if .Values.tls.certManager.issuer }}{{ include "lockstep.name" . }}-tls
 {{- else }}{{ .Values.tls.secret | default "" }}{{ end }}
 {{- end }}
 
@@ -18,7 +23,7 @@
 
 {{/* The id depends on no state, so an upgrade, a reinstallation and "helm template" agree. */}}
 {{- define "lockstep.clusterId" -}}
-{{- $hash := printf "%s/%s" .Release.Namespace .Release.Name | sha256sum }}
+{{- $hash := printf "%s/%s" .Release.Namespace (include "lockstep.name" .) | sha256sum }}
 {{- .Values.clusterId | default (printf "%sA" (trunc 21 $hash)) }}
 {{- end }}
 
@@ -27,7 +32,7 @@
 {{- end }}
 
 {{- define "lockstep.voters" -}}
-{{- $name := .Release.Name }}
+{{- $name := include "lockstep.name" . }}
 {{- if .Values.controllers.separate }}{{ $name = print $name "-controller" }}{{ end }}
 {{- range $i := until (int .Values.controllers.count) }}
 {{- if $i }},{{ end }}
@@ -38,7 +43,7 @@
 
 {{/* The arguments of a standby's followers. */}}
 {{- define "lockstep.standbyArgs" -}}
-{{- $name := .Release.Name }}
+{{- $name := include "lockstep.name" . }}
 {{- $member := "%d@%s-%d.%[2]s-nodes.$(POD_NAMESPACE).svc:9094" }}
 {{- $brokers := until (int .Values.brokers.count) }}
 {{- $nodes := list }}
@@ -124,6 +129,7 @@ rsm.config.key.prefix={{ . }}
 {{- $scripts = concat $scripts (list "password" "set-users") }}
 {{- end }}
 {{- if .Values.standby.bootstrapServers }}{{ $scripts = append $scripts "standby" }}{{ end }}
+{{- if .Values.maintenance }}{{ $scripts = append $scripts "restore" }}{{ end }}
 {{- range $scripts }}
 {{ ($.Files.Glob (print "bin/lockstep-" .)).AsConfig }}
 {{- end }}
@@ -142,11 +148,24 @@ imagePullSecrets:
   - name: {{ quote . }}
   {{- end }}
 {{- end }}
-securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+securityContext: {{- include "lockstep.podSecurityContext" . | nindent 2 }}
+{{- end }}
+
+{{/* OpenShift assigns the ids of a pod, and rejects the chart's default of 1000. */}}
+{{- define "lockstep.podSecurityContext" -}}
+{{- $context := deepCopy (.Values.podSecurityContext | default dict) }}
+{{- $isOpenShift := .Values.openShift }}
+{{- if eq (toString $isOpenShift) "auto" }}
+{{- $isOpenShift = .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
+{{- end }}
+{{- range list "runAsUser" "runAsGroup" "fsGroup" }}
+{{- if and $isOpenShift (eq (int (get $context .)) 1000) }}{{ $_ := unset $context . }}{{ end }}
+{{- end }}
+{{- toYaml $context }}
 {{- end }}
 
 {{- define "lockstep.container" -}}
-image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext:
   allowPrivilegeEscalation: false
@@ -159,7 +178,7 @@ securityContext:
 - name: POD_NAMESPACE
   valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
 - name: ADMIN_SERVER
-  value: {{ .Release.Name }}.$(POD_NAMESPACE).svc:{{ if .Values.auth.usersSecret }}9091
-    {{- else }}9092{{ end }}
+  value: {{ include "lockstep.name" . }}.$(POD_NAMESPACE).svc:
+    {{- if .Values.auth.usersSecret }}9091{{ else }}9092{{ end }}
 - {name: ADMIN_PROTOCOL, value: {{ include "lockstep.protocol" . }}}
 {{- end }}

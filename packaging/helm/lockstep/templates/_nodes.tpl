@@ -7,6 +7,7 @@ standby does, and a standby cannot grow.
 {{- define "lockstep.nodes" -}}
 {{- $values := .root.Values }}
 {{- $isBroker := ne .roles "controller" }}
+{{- $cluster := include "lockstep.name" .root }}
 {{- $selector := printf "{app.kubernetes.io/name: %q}" .name -}}
 # A name for each node. Nodes have to find each other before any of them is ready.
 apiVersion: v1
@@ -15,7 +16,7 @@ metadata:
   name: {{ .name }}-nodes
   labels:
     app.kubernetes.io/name: {{ quote .name }}
-    app.kubernetes.io/instance: {{ quote .root.Release.Name }}
+    app.kubernetes.io/instance: {{ quote $cluster }}
     app.kubernetes.io/component: lockstep-nodes
 spec:
   clusterIP: None
@@ -46,6 +47,9 @@ kind: StatefulSet
 metadata:
   name: {{ quote .name }}
   labels: {{ $selector }}
+  {{- with .pool.decommissioned }}
+  annotations: {lockstep/decommissioned: {{ toStrings . | uniq | join "," | quote }}}
+  {{- end }}
 spec:
   serviceName: {{ .name }}-nodes
   replicas: {{ .pool.count }}
@@ -95,7 +99,11 @@ spec:
       containers:
         - name: lockstep
           {{- include "lockstep.container" .root | nindent 10 }}
+          {{- if $values.maintenance }}
+          command: [/bin/bash, -c, "trap 'exit 0' TERM; while true; do sleep 1; done"]
+          {{- else }}
           command: [/usr/local/bin/lockstep-start]
+          {{- end }}
           env:
             {{- include "lockstep.nodeEnv" . | nindent 12 }}
           ports:
@@ -112,6 +120,12 @@ spec:
             {{- if and $isBroker $values.external.host }}
             - {name: external, containerPort: 9095}
             {{- end }}
+          {{- /* In maintenance no pod becomes ready, so an upgrade to it stops only one node. */}}
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          {{- if not $values.maintenance }}
           startupProbe:
             # Logs that were not closed are read again, which may take an hour.
             httpGet: {path: /startupz, port: http}
@@ -124,16 +138,13 @@ spec:
             failureThreshold: 6
             # A node that hangs never becomes safe to stop.
             terminationGracePeriodSeconds: 30
-          readinessProbe:
-            httpGet: {path: /readyz, port: http}
-            periodSeconds: 5
-            timeoutSeconds: 5
           lifecycle:
             preStop:
               exec:
                 command:
                   - /usr/local/bin/lockstep-await-safe
                   - {{ int $values.safeRestartTimeoutSeconds | quote }}
+          {{- end }}
           resources: {{- toYaml .pool.resources | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/kafka/data}
@@ -152,9 +163,9 @@ spec:
             {{- with $values.extraVolumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: config
-          configMap: {name: {{ .root.Release.Name }}-config}
+          configMap: {name: {{ $cluster }}-config}
         - name: scripts
-          configMap: {name: {{ .root.Release.Name }}-scripts, defaultMode: 365} # r-xr-xr-x
+          configMap: {name: {{ $cluster }}-scripts, defaultMode: 365} # r-xr-xr-x
         {{- with include "lockstep.tlsSecret" .root }}
         - name: tls
           secret: {secretName: {{ quote . }}}

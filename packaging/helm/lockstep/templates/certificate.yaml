@@ -1,5 +1,5 @@
 {{- if .Values.tls.certManager.issuer }}
-{{- $name := .Release.Name }}
+{{- $name := include "lockstep.name" . }}
 {{- $domain := print .Release.Namespace ".svc" }}
 {{- $hosts := list $name (print $name "." .Release.Namespace) (print $name "." $domain)
   (print $name "." $domain ".cluster.local") (printf "*.%s-nodes.%s" $name $domain) }}

@@ -1,9 +1,10 @@
 {{- with include "lockstep.checks" . }}{{ fail (print "the values are not valid:" .) }}{{ end -}}
+{{- $name := include "lockstep.name" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}-config
-  labels: {app.kubernetes.io/name: {{ quote .Release.Name }}}
+  name: {{ $name }}-config
+  labels: {app.kubernetes.io/name: {{ quote $name }}}
 data:
   server.properties: |
     {{- include "lockstep.properties" . | nindent 4 }}
@@ -11,7 +12,7 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}-scripts
-  labels: {app.kubernetes.io/name: {{ quote .Release.Name }}}
+  name: {{ $name }}-scripts
+  labels: {app.kubernetes.io/name: {{ quote $name }}}
 data:
   {{- include "lockstep.scripts" . | trim | nindent 2 }}

@@ -1,4 +1,4 @@
-{{- $name := .Release.Name }}
+{{- $name := include "lockstep.name" . }}
 {{- with .Values.monitoring }}
 {{- $labels := merge (dict) (.labels | default dict) (dict "app.kubernetes.io/name" $name) }}
 {{- if .serviceMonitor }}

@@ -1,9 +1,9 @@
 {{- $roles := ternary "broker" "broker,controller" (eq .Values.controllers.separate true) }}
-{{- $brokers := dict "root" . "name" .Release.Name "roles" $roles "pool" .Values.brokers }}
+{{- $name := include "lockstep.name" . }}
+{{- $brokers := dict "root" . "name" $name "roles" $roles "pool" .Values.brokers }}
 {{- include "lockstep.nodes" $brokers }}
 {{- if .Values.controllers.separate }}
-{{- $name := print .Release.Name "-controller" }}
 ---
-{{ include "lockstep.nodes" (dict "root" . "name" $name "roles" "controller"
+{{ include "lockstep.nodes" (dict "root" . "name" (print $name "-controller") "roles" "controller"
   "pool" .Values.controllers) }}
 {{- end }}

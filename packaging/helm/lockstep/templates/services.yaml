@@ -1,10 +1,11 @@
+{{- $name := include "lockstep.name" . -}}
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ quote .Release.Name }}
-  labels: {app.kubernetes.io/name: {{ quote .Release.Name }}}
+  name: {{ quote $name }}
+  labels: {app.kubernetes.io/name: {{ quote $name }}}
 spec:
-  selector: {app.kubernetes.io/name: {{ quote .Release.Name }}}
+  selector: {app.kubernetes.io/name: {{ quote $name }}}
   ports:
     - {name: kafka, port: 9092}
     {{- if .Values.auth.usersSecret }}
@@ -17,8 +18,8 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $.Release.Name }}-{{ $id }}-external
-  labels: {app.kubernetes.io/name: {{ quote $.Release.Name }}}
+  name: {{ $name }}-{{ $id }}-external
+  labels: {app.kubernetes.io/name: {{ quote $name }}}
   {{- with $external.annotations }}
   annotations:
     {{- range $key, $value := . }}
@@ -29,7 +30,7 @@ spec:
   type: {{ $external.type }}
   # A terminating broker keeps its leaders until it is safe to stop.
   publishNotReadyAddresses: true
-  selector: {statefulset.kubernetes.io/pod-name: {{ $.Release.Name }}-{{ $id }}}
+  selector: {statefulset.kubernetes.io/pod-name: {{ $name }}-{{ $id }}}
   {{- with $external.sourceRanges }}
   loadBalancerSourceRanges: {{ toJson . }}
   {{- end }}

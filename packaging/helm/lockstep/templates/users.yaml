@@ -1,9 +1,11 @@
-{{- /* A standby serves no clients, so this Job would wait until its deadline. */ -}}
-{{- if and .Values.auth.usersSecret (not .Values.standby.bootstrapServers) -}}
+{{- /* Without a node that serves clients, this Job would wait until its deadline. */ -}}
+{{- $serves := not (or .Values.standby.bootstrapServers .Values.maintenance) }}
+{{- if and .Values.auth.usersSecret $serves -}}
+{{- $name := include "lockstep.name" . -}}
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ .Release.Name }}-users
+  name: {{ $name }}-users
   annotations:
     helm.sh/hook: post-install,post-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -17,7 +19,7 @@ spec:
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: {{ .Release.Name }}-users
+        app.kubernetes.io/name: {{ $name }}-users
         {{- with .Values.podLabels }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "lockstep.pod" . | nindent 6 }}
@@ -42,7 +44,7 @@ spec:
             - {name: users, mountPath: /etc/lockstep/users}
       volumes:
         - name: scripts
-          configMap: {name: {{ .Release.Name }}-scripts, defaultMode: 365} # r-xr-xr-x
+          configMap: {name: {{ $name }}-scripts, defaultMode: 365} # r-xr-xr-x
         - name: tls
           secret:
             secretName: {{ include "lockstep.tlsSecret" . | quote }}
