@@ -51,7 +51,19 @@ func (r *reader) read(f File) error {
 	if err := readYAMLLines(f.Name, props); err != nil {
 		return err
 	}
+	if slices.ContainsFunc(props, isHelmValue) {
+		r.note("%s looks like Helm values, but counts as one node without a chart's defaults; "+
+			"lockstep verdict reads the values from a .yaml file", f.Name)
+	}
 	return r.readProperties(f.Name, props)
+}
+
+// isHelmValue reports whether a line of YAML begins a section of a chart's values, or names an
+// image as charts do.
+func isHelmValue(p config.Property) bool {
+	isSection := p.Value == "" || strings.HasPrefix(p.Value, "{")
+	return p.Key == "repository" ||
+		isSection && slices.Contains([]string{"image", "brokers", "controllers"}, p.Key)
 }
 
 // readYAMLLines makes properties of lines that were copied from one service of a compose file. It

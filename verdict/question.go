@@ -18,8 +18,12 @@
 //     such as node.id. For a Deployment, such a setting in a ConfigMap is not enough. Replicas
 //     beyond controller.quorum.voters are only brokers. It contributes its variables, ConfigMaps
 //     and --override arguments, but not what a script exports.
-//   - The values of Lockstep's chart include its defaults. They need one of its own values, such as
-//     brokers.count, or lockstep in the file's name. With racks.fromZones, three racks are assumed.
+//   - The values of Lockstep's chart are read as Helm reads them: with the chart's defaults, as
+//     YAML 1.1, and a later file over an earlier one. racks.fromZones counts as three racks.
+//   - A file has those values if it has a typical one such as brokers.count, or only keys of that
+//     chart and no other vendor's image. With config alone, its name must contain values or
+//     lockstep. A dependency's values are under the key lockstep, or have only keys of that chart
+//     and either a typical one or lockstep in image.repository.
 //   - Other Helm values give the numbers of nodes, as in controller.replicaCount,
 //     controller.controllerOnly and broker.replicaCount, and Kafka's keys. They need a sign of
 //     Kafka, such as one of its keys or kafka in the file's name. To include the chart's defaults,

@@ -172,3 +172,20 @@ func TestAcksCountsUnderEachOfItsNames(t *testing.T) {
 	q.Acks = "0"
 	read(t, q)
 }
+
+// The web UI has no YAML parser, and gets pasted values as a file of properties.
+func TestPastedHelmValuesGetANote(t *testing.T) {
+	for text, want := range map[string]bool{
+		"image: {repository: a}\nconfig:\n  num.partitions: 6":    true,
+		"brokers:\n  count: 5\nconfig:\n  num.partitions: 6":      true,
+		"image: apache/kafka\nenvironment:\n  KAFKA_NODE_ID: 1\n": false,
+	} {
+		r, err := Read(&Question{Files: []File{{Name: "pasted", Text: text}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Contains(strings.Join(r.Notes, "\n"), "like Helm values"); got != want {
+			t.Errorf("%q has the notes %q", text, r.Notes)
+		}
+	}
+}

@@ -33,8 +33,14 @@ func (f *file) addDocument(label string) error {
 		}
 		return nil
 	}
+	charts := d.lockstepChart()
+	if len(charts) > 1 {
+		return fmt.Errorf("%s has the values of %d clusters: pass those of one", label, len(charts))
+	}
 	if d.isCluster() {
-		if at := slices.IndexFunc(f.documents, (*document).isCluster); at >= 0 {
+		at := slices.IndexFunc(f.documents, (*document).isCluster)
+		isLayer := at >= 0 && charts != nil && f.documents[at].lockstepChart() != nil
+		if at >= 0 && !isLayer {
 			return fmt.Errorf("%s and %s each describe a cluster: pass one of them, or for layered "+
 				"Helm values the output of helm template", f.documents[at].label, label)
 		}
@@ -102,6 +108,8 @@ func (d *document) sources() []Source {
 			"if it is, put kafka in the file's name", d.label)
 	case slices.ContainsFunc(d.entries(d.root, 0), isSpring):
 		s.Properties = d.kafkaPaths("", d.root, 0)
+	default:
+		d.noteUnknownChart()
 	}
 	if len(s.Properties) == 0 {
 		return nil

@@ -1,60 +1,50 @@
 package composefile
 
 import (
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/lockstep/lockstep/core/config"
+	"go.yaml.in/yaml/v3"
 )
-
-// lockstepMarks are values that tell the chart in packaging/helm from other charts.
-var lockstepMarks = []string{
-	"brokers.count", "controllers.count", "controllers.separate", "racks.fromZones",
-	"auth.usersSecret", "tieredStorage.bucket",
-}
 
 const lockstepDefault = "the default of Lockstep's chart"
 
-// lockstepChart finds the values of Lockstep's chart, as a dependency's or at the top level.
-// It returns nil for any other document.
-func (d *document) lockstepChart() *file {
-	if d.kind != "" {
+// lockstepSources returns the nodes that the chart makes of its defaults and of the values in all
+// documents. The first of those documents returns them.
+func (d *document) lockstepSources() []Source {
+	if d.isMerged {
 		return nil
 	}
-	for _, f := range []*file{{Reader: d.Reader, path: d.path, root: d.at("lockstep")}, d.file} {
-		has := func(path string) bool { return f.at(strings.Split(path, ".")...).Kind != 0 }
-		isNamed := f != d.file || strings.Contains(filepath.Base(d.path), "lockstep")
-		if slices.ContainsFunc(lockstepMarks, has) ||
-			isNamed && slices.ContainsFunc([]string{"config", "image.repository", "tls"}, has) {
-			return f
+	var values helmLayers
+	for _, other := range d.documents {
+		if layer := other.lockstepChart(); layer != nil {
+			values, other.isMerged = append(values, layer...), other != d
+			d.note("%s has values of Lockstep's chart, whose nodes --model lockstepd models",
+				other.label)
 		}
 	}
-	return nil
+	if f, n := values.find("enabled"); n.Value == "false" && f.root != d.root {
+		d.note("%s: Lockstep's chart is switched off", f.origin(n.Line))
+		return nil
+	}
+	return values.nodes(d.label)
 }
 
-// lockstepSources returns the nodes that the chart makes of its values and its defaults.
-func (d *document) lockstepSources() []Source {
-	f := d.lockstepChart()
-	d.note("%s has values of Lockstep's chart, whose nodes --model lockstepd models", d.label)
-	shared := slices.Concat([]config.Property{
-		{Key: "default.replication.factor", Value: "3", Origin: lockstepDefault},
-		{Key: "min.insync.replicas", Value: "2", Origin: lockstepDefault},
-	}, f.settings(f.at("config"), 0), f.settings(f.at("extraEnv"), 0))
-	if bucket := f.at("tieredStorage", "bucket"); bucket.Value != "" {
-		shared = append(shared, f.property(config.KeyTieredStorage, "true", bucket))
-	}
+func (layers helmLayers) nodes(label string) []Source {
+	first, shared := layers[0], layers.properties()
+	hasRacks := layers.isTrue("racks.fromZones")
 	nodes := func(section, roles string, more ...config.Property) []Source {
-		more = append(more, f.property("process.roles", roles, f.root))
+		more = append(more, first.property("process.roles", roles, first.root))
+		f, count := layers.find(section + ".count")
 		return f.counted(Source{
-			Name: d.label + " (" + section + ")", Count: 3, CountFrom: lockstepDefault,
-			Properties: slices.Concat(shared, more),
-			HasRacks:   f.at("racks", "fromZones").Value == "true",
-		}, f.at(section, "count"))
+			Name: label + " (" + section + ")", Count: 3, CountFrom: lockstepDefault,
+			Properties: slices.Concat(shared, more), HasRacks: hasRacks,
+		}, f.unlessNull(section+".count", count))
 	}
 	controllers := nodes("controllers", "controller")
-	if len(controllers) == 0 || f.at("controllers", "separate").Value == "true" {
+	if len(controllers) == 0 || layers.isTrue("controllers.separate") {
 		return append(controllers, nodes("brokers", "broker")...)
 	}
 	var voters []string // the first brokers
@@ -62,5 +52,45 @@ func (d *document) lockstepSources() []Source {
 		voters = append(voters, strconv.Itoa(id)+"@host:9093")
 	}
 	return nodes("brokers", "broker,controller",
-		f.property("controller.quorum.voters", strings.Join(voters, ","), f.root))
+		first.property("controller.quorum.voters", strings.Join(voters, ","), first.root))
+}
+
+// properties returns the settings of all nodes. A later one overrides an earlier one.
+func (layers helmLayers) properties() []config.Property {
+	props := []config.Property{
+		{Key: "default.replication.factor", Value: "3", Origin: lockstepDefault},
+		{Key: "min.insync.replicas", Value: "2", Origin: lockstepDefault},
+	}
+	for _, f := range layers {
+		for _, e := range f.helmEntries(f.unlessNull("config", f.helmAt("config"))) {
+			if n := f.unlessNull("a key of config", helmScalar(e.value)); n.Kind == yaml.ScalarNode {
+				props = append(props, f.property(e.key.Value, strings.TrimSpace(n.Value), e.key))
+			}
+		}
+	}
+	f, env := layers.find("extraEnv")
+	props = append(props, f.settings(env, 0)...)
+	if f, bucket := layers.find("tieredStorage.bucket"); bucket.Value != "" {
+		props = append(props, f.property(config.KeyTieredStorage, "true", bucket))
+	}
+	return props
+}
+
+// isTrue reads a boolean whose default is false.
+func (layers helmLayers) isTrue(path string) bool {
+	f, n := layers.find(path)
+	if n.Kind != 0 && n.Tag != "!!null" && n.Tag != "!!bool" {
+		f.note("%s: Helm rejects %s, which must be true or false without quotes",
+			f.origin(n.Line), path)
+	}
+	return n.Value == "true"
+}
+
+// unlessNull returns an empty node for a null, where the chart's schema rejects one.
+func (f *file) unlessNull(name string, n *yaml.Node) *yaml.Node {
+	if n.Tag != "!!null" {
+		return n
+	}
+	f.note("%s: Helm rejects null for %s; the default applies", f.origin(n.Line), name)
+	return &yaml.Node{}
 }

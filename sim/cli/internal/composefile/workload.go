@@ -13,7 +13,7 @@ import (
 func (d *document) workloadSources() []Source {
 	pod := d.at("spec", "template", "spec")
 	var shared, own []config.Property
-	runsKafka := false
+	runsKafka, hasRacks := false, false
 	for _, volume := range d.items(d.get(pod, "volumes")) {
 		shared = append(shared, d.configMap(d.get(volume, "configMap")).found...)
 	}
@@ -22,6 +22,7 @@ func (d *document) workloadSources() []Source {
 			shared = append(shared, d.configMap(d.get(from, "configMapRef")).found...)
 		}
 		runsKafka = runsKafka || d.runsKafka(container)
+		hasRacks = hasRacks || d.hasZoneAsRack(container)
 		own = slices.Concat(own, d.references(container), d.overrides(container))
 	}
 	s := Source{Name: d.kind + " " + d.name(), Properties: slices.Concat(shared, d.found, own)}
@@ -29,7 +30,7 @@ func (d *document) workloadSources() []Source {
 	isNode := hasMark(slices.Concat(d.found, own), identityMarks) ||
 		d.kind == "StatefulSet" && hasMark(shared, identityMarks) ||
 		runsKafka && !isApplication(s.Properties)
-	s.IsClient, s.Includes = !isNode, d.configMaps
+	s.IsClient, s.Includes, s.HasRacks = !isNode, d.configMaps, hasRacks
 	if !hasMark(s.Properties, nodeMarks) { // a tool or an application
 		s.Properties = slices.DeleteFunc(s.Properties, func(p config.Property) bool {
 			return p.Key == "KAFKA_ZOOKEEPER_CONNECT"
@@ -48,6 +49,16 @@ func (d *document) runsKafka(container *yaml.Node) bool {
 	starts := func(word *yaml.Node) bool { return strings.Contains(word.Value, "kafka-server-start") }
 	return brokerImage.MatchString(d.get(container, "image").Value) ||
 		slices.ContainsFunc(words, starts)
+}
+
+// hasZoneAsRack reports whether a container's broker.rack is the zone label of its pod.
+func (d *document) hasZoneAsRack(container *yaml.Node) bool {
+	return slices.ContainsFunc(d.items(d.get(container, "env")), func(v *yaml.Node) bool {
+		variable := &file{Reader: d.Reader, root: v}
+		field := variable.at("valueFrom", "fieldRef", "fieldPath").Value
+		return strings.HasSuffix(variable.at("name").Value, "_BROKER_RACK") &&
+			strings.Contains(field, "topology.kubernetes.io/zone")
+	})
 }
 
 // configMap returns the ConfigMap that a reference names, or an empty document.

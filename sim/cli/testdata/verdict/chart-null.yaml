@@ -1,0 +1,5 @@
+controllers: {separate: null}
+racks: {fromZones: ~}
+tieredStorage: {bucket: null}
+extraEnv:
+# want: 3 brokers, which are the controllers, too; a topic with 3 replicas and min.insync.replicas=2

@@ -1,0 +1,2 @@
+kafka: {enabled: true, config: {num.partitions: 6}}
+# want: cannot tell the chart of these values
