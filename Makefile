@@ -309,8 +309,8 @@ manifest: ## generate packaging/kubernetes/lockstep.yaml from the Helm chart; ne
 	packaging/helm/manifest
 
 .PHONY: chart-test
-chart-test: ## lint the Helm chart, test its checks of values, and fail if the manifest is outdated
-	packaging/helm/test
+chart-test: ## lint the Helm chart, test its values and how verdict reads them, and fail if the manifest is outdated
+	GO=$(GO) packaging/helm/test
 
 .PHONY: alerts-test
 alerts-test: ## test the Prometheus rules with promtool, which is downloaded on Debian and Ubuntu

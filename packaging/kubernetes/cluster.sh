@@ -68,6 +68,13 @@ metadata:
 status: {allocatable: {cpu: 8, memory: 32Gi, pods: 20}, capacity: {cpu: 8, memory: 32Gi, pods: 20}}
 END
 	done
+	kubectl create -f - >/dev/null <<END
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: {name: standard, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
+provisioner: example.com/memory
+allowVolumeExpansion: true
+END
 	mkdir oci root pods
 	tar -C oci -xf "$OUT/lockstep-image.tar"
 	tar -C root -xpzf "oci/$(jq -r '.[0].Layers[0]' oci/manifest.json)"

@@ -18,3 +18,4 @@ tieredStorage:
   prefix: kafka/
   credentialsSecret: s3
 monitoring: {serviceMonitor: true, rules: true, dashboard: true}
+networkPolicy: {enabled: true}

@@ -6,3 +6,4 @@ tls:
 auth: {usersSecret: users}
 external: {host: machines.example.com, type: NodePort}
 monitoring: {serviceMonitor: true}
+networkPolicy: {enabled: true}

@@ -10,3 +10,6 @@ config:
   share.coordinator.state.topic.min.isr: 1
 tls: {secret: tls}
 auth: {usersSecret: users}
+networkPolicy:
+  enabled: true
+  clients: [{podSelector: {}}, {ipBlock: {cidr: 10.9.0.0/24}}] # the test's own client is no pod
