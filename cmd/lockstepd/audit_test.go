@@ -46,7 +46,7 @@ func TestEachChangeHasOneAuditLineWithoutSecrets(t *testing.T) {
 		`CreateTopics for topic "a" (1 partitions): failed with TOPIC_ALREADY_EXISTS`,
 		`CreatePartitions for topic "a" (2 partitions): done`,
 		`IncrementalAlterConfigs for topic "a" (set retention.ms="4321"): done`,
-		`AlterConfigs for topic "a" (db.password=[hidden]): failed with INVALID_CONFIG`,
+		`AlterConfigs for topic "a" (db.password=[hidden], delete all other configs): failed with INVALID_CONFIG`,
 		`IncrementalAlterConfigs for broker "1" (set listener.name.x.ssl.key.password=[hidden])`,
 		`CreateAcls for the ACL ALLOW READ to "User:bob" from "*" on LITERAL TOPIC "a": done`,
 		`DeleteAcls for the ACL ALLOW READ to "User:bob" from "*" on LITERAL TOPIC "a": done`,

@@ -162,11 +162,11 @@ func TestPaddingHidesNoChangeAndLengthensNoFailure(t *testing.T) {
 		Request:  &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{Configs: configs}}},
 		Response: resp, IsDecidedHere: true, IsFinal: true,
 	}
-	if got := outcomes(c); !strings.HasSuffix(got, "retention.ms): done") {
+	if got := outcomes(c); !strings.HasSuffix(got, "retention.ms, delete all other configs): done") {
 		t.Errorf("the change ends with %s", got[len(got)-100:])
 	}
 	resp.Resources[0].ErrorCode = kerr.TopicAuthorizationFailed.Code
-	if got := outcomes(c); len(got) > 2*mostDetailSize || !strings.Contains(got, ", and 996 more)") {
+	if got := outcomes(c); len(got) > 2*mostDetailSize || !strings.Contains(got, ", and 997 more)") {
 		t.Errorf("the failure has %d bytes, and ends with %s", len(got), got[len(got)-100:])
 	}
 }
@@ -186,5 +186,24 @@ func TestRepeatedPartitionOfAResetHasOneLine(t *testing.T) {
 	})
 	if want := `group "", topic "t", partition 0 (offset 99, was 7): done`; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestReplacedConfigsShowAPaddedValueAndWhatTheyDelete(t *testing.T) {
+	const topic = kmsg.ConfigResourceTypeTopic
+	value := strings.Repeat(" ", 1000) + "7"
+	req := &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{
+		Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: "retention.ms", Value: &value}},
+	}}}
+	for code, want := range map[int16]string{
+		0: ` 7", delete all other configs): done`, kerr.InvalidConfig.Code: "[1001 bytes, sha256",
+	} {
+		resp := &kmsg.AlterConfigsResponse{
+			Resources: []kmsg.AlterConfigsResponseResource{{ResourceType: topic, ErrorCode: code}},
+		}
+		got := outcomes(env.Change{Request: req, Response: resp, IsDecidedHere: true, IsFinal: true})
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is missing in %s", want, got)
+		}
 	}
 }

@@ -22,8 +22,9 @@ func (d describer) replacedConfigs(q *kmsg.AlterConfigsRequest, resp *kmsg.Alter
 	for i, r := range resp.Resources[:min(len(resp.Resources), len(q.Resources))] {
 		var settings []phrase
 		for _, c := range q.Resources[i].Configs {
-			settings = append(settings, setting(r.ResourceType, c.Name, c.Value))
+			settings = append(settings, d.setting(r.ResourceType, c.Name, c.Value, r.ErrorCode))
 		}
+		settings = append(settings, words("delete all other configs"))
 		d.add(r.ErrorCode, words("%s %s", r.ResourceType, r.ResourceName), settings...)
 	}
 }
@@ -34,7 +35,8 @@ func (d describer) alteredConfigs(
 	for i, r := range resp.Resources[:min(len(resp.Resources), len(q.Resources))] {
 		var settings []phrase
 		for _, c := range q.Resources[i].Configs {
-			settings = append(settings, words("%s %s", c.Op, setting(r.ResourceType, c.Name, c.Value)))
+			setting := d.setting(r.ResourceType, c.Name, c.Value, r.ErrorCode)
+			settings = append(settings, words("%s %s", c.Op, setting))
 		}
 		d.visit(item{
 			outcome: outcomeOf(d.Change, r.ErrorCode),
@@ -45,15 +47,19 @@ func (d describer) alteredConfigs(
 }
 
 // setting also hides a secret that a typing error has made a part of the name.
-func setting(kind kmsg.ConfigResourceType, name string, value *string) phrase {
+func (d describer) setting(
+	kind kmsg.ConfigResourceType, name string, value *string, code int16,
+) phrase {
 	shown := word(config.Quotable(name))
 	switch {
 	case value == nil:
 		return words("%s", shown)
 	case !isPublic(kind, name, *value):
 		return words("%s="+safetext.Hidden, shown)
+	case outcomeOf(d.Change, code).kind == failed || d.IsUnprivileged && code != 0:
+		return words("%s=%s", shown, safetext.HideURLSecrets(*value))
 	}
-	return words("%s=%s", shown, safetext.HideURLSecrets(*value))
+	return words("%s=%s", shown, storedValue(safetext.HideURLSecrets(*value)))
 }
 
 // isPublic reports whether a value is known to be no secret.

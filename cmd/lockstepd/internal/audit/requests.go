@@ -77,7 +77,8 @@ func (d describer) createdTopics(q *kmsg.CreateTopicsRequest, resp *kmsg.CreateT
 				settings = append(settings, words("%s partitions", t.NumPartitions))
 			}
 			for _, c := range t.Configs {
-				settings = append(settings, setting(kmsg.ConfigResourceTypeTopic, c.Name, c.Value))
+				setting := d.setting(kmsg.ConfigResourceTypeTopic, c.Name, c.Value, r.ErrorCode)
+				settings = append(settings, setting)
 			}
 		}
 		d.add(r.ErrorCode, words("topic %s", r.Topic), settings...)

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"fmt"
+	"math"
 	"regexp"
 	"strings"
 
@@ -30,6 +31,12 @@ var plainWord = regexp.MustCompile(`^[\w.:%-]{0,248}\w$`)
 // principal is quoted like a string, but may be longer.
 type principal string
 
+// storedValue is a config's value that may have taken effect. It is quoted whole, so that padding
+// cannot hide it. A metadata record holds no longer one than longestValue.
+type storedValue string
+
+const longestValue = math.MaxInt16
+
 func (p phrase) render() string {
 	texts := make([]any, len(p.args))
 	for i, arg := range p.args {
@@ -56,6 +63,8 @@ func render(arg any) string {
 		return fmt.Sprint(v)
 	case principal:
 		return EscapeImitations(safetext.Quote(string(v), safetext.LongestPrincipal))
+	case storedValue:
+		return EscapeImitations(safetext.Quote(string(v), longestValue))
 	case word:
 		if plainWord.MatchString(string(v)) {
 			return string(v)
