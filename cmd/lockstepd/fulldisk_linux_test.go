@@ -78,3 +78,14 @@ func TestAFullFileSystemDoesNotKeepABrokerFromStopping(t *testing.T) {
 	w.stop()
 	w.verify([]string{p.addr()})
 }
+
+func TestStatusNamesAVolumeWithoutInodes(t *testing.T) {
+	t.Parallel()
+	p := newProc(t, "small", "--set", "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
+	smallDisk(t, p, "256m,nr_inodes=100")
+	p.start()
+	p.awaitReady()
+	runCommand(t, ".", "kafka-topics.sh", "--bootstrap-server", p.addr(), "--create", "--topic", topic,
+		"--partitions", "100")
+	awaitStatus(t, statusArgs(p.addr()), exitFailed, "is full", "run out of inodes")
+}

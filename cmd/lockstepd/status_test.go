@@ -71,6 +71,14 @@ func TestStatusNamesFailuresOfNodes(t *testing.T) {
 	nodes[1].signal(syscall.SIGCONT)
 	nodes[2].start()
 	awaitStatus(t, args, exitOK, "is healthy")
+
+	unread := kadm.Offsets{}
+	unread.AddOffset(topic, 0, 2, -1)
+	eventually(t, "a record is deleted", func() bool {
+		deleted, err := m.admin.DeleteRecords(deadline(t), unread)
+		return err == nil && deleted.Error() == nil
+	})
+	awaitStatus(t, args, exitOK, groupID+" Empty 2 (1 deleted)")
 }
 
 func TestStatusFollowsAReassignment(t *testing.T) {
@@ -117,13 +125,13 @@ func TestStatusSaysWhatACLsHide(t *testing.T) {
 	admin := toolUser{t, seed}
 	alice, viewer := as("alice", "alice-secret"), statusArgs(seed, as("viewer", "secret")...)
 	do := func(line string) { admin.eventuallyPrints(line+" "+strings.Join(alice, " "), "") }
-	awaitStatus(t, statusArgs(seed), exitFailed, "no broker responds", "TLS or SASL")
+	awaitStatus(t, statusArgs(seed), exitFailed, "no broker accepts", "TLS or SASL")
 	awaitStatus(t, viewer, exitFailed, "the password in --command-config is wrong")
 	awaitStatus(t, statusArgs(seed, alice...), exitOK, "is healthy")
 
 	do("kafka-topics.sh --create --topic private")
 	do("kafka-configs.sh --alter --user viewer --add-config SCRAM-SHA-256=[password=secret]")
-	awaitStatus(t, viewer, exitUnchecked, "0 in 0 topics", "disks: the user lacks Describe on the cluster")
+	awaitStatus(t, viewer, exitUnchecked, "0 in 0 topics", "hide topics or groups: the user lacks")
 	const allow = "kafka-acls.sh --add --allow-principal User:viewer --operation Describe "
 	do(allow + "--cluster")
 	awaitStatus(t, viewer, exitUnchecked, "not checked 1 hidden topic")

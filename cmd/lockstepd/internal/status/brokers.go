@@ -3,6 +3,8 @@ package status
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -30,6 +32,7 @@ func (s *survey) visit(b *Broker) {
 	}
 	if err == nil { // last, because a disk that hangs blocks the connection
 		s.readDisks(b, link)
+		explainCordons(b, link)
 	}
 }
 
@@ -61,7 +64,7 @@ func (s *survey) readDisks(b *Broker, link *connection) {
 		return
 	}
 	if err != nil {
-		s.skip("disks", err)
+		s.skip("disks, and whether ACLs hide topics or groups", err)
 		return
 	}
 	b.sizes = map[partitionID]int64{}
@@ -77,5 +80,18 @@ func (s *survey) readDisks(b *Broker, link *connection) {
 				}
 			}
 		}
+	}
+}
+
+// explainCordons finds the disks that lack inodes or quota. lockstepd reports a full directory as
+// cordoned, although cordoned.log.dirs does not have it.
+func explainCordons(b *Broker, link *connection) {
+	if !slices.ContainsFunc(b.Disks, func(d Disk) bool { return d.IsCordoned }) {
+		return
+	}
+	id := strconv.Itoa(int(b.ID))
+	values, err := readConfig(link, kmsg.ConfigResourceTypeBroker, []string{id}, "cordoned.log.dirs")
+	for i := range b.Disks {
+		b.Disks[i].takesNoWrites = b.Disks[i].IsCordoned && err == nil && values[id] == ""
 	}
 }

@@ -143,69 +143,99 @@ func (s *survey) noteMissingGroups() {
 	}
 }
 
-// readLag compares the committed offsets with the ends of their partitions.
+// extent is the offsets that a consumer can read of a partition. Each is -1 if it is unknown.
+type extent struct{ start, end int64 }
+
+// readLag compares the committed offsets with the extents of their partitions.
 func (s *survey) readLag() {
-	byLeader := map[int32]map[partitionID]int64{}
+	byLeader := map[int32]map[partitionID]*extent{}
 	for id := range s.links {
-		byLeader[id] = map[partitionID]int64{}
+		byLeader[id] = map[partitionID]*extent{}
 	}
-	endsFor := func(id partitionID) map[partitionID]int64 {
-		if p := s.partition(id); p != nil {
-			return byLeader[p.leader]
-		}
-		return nil
-	}
+	extents := map[partitionID]*extent{}
 	for _, g := range s.Groups {
 		for id := range g.committed {
-			if ends := endsFor(id); ends != nil {
-				ends[id] = -1
+			p := s.partition(id)
+			if p == nil || extents[id] != nil { // without a partition, its topic was deleted
+				continue
+			}
+			extents[id] = &extent{-1, -1}
+			if ofLeader := byLeader[p.leader]; ofLeader != nil {
+				ofLeader[id] = extents[id]
 			}
 		}
 	}
 	s.eachBroker(func(b *Broker) {
-		if err := readEnds(s.links[b.ID], byLeader[b.ID]); err != nil {
+		if err := readExtents(s.links[b.ID], byLeader[b.ID]); err != nil {
 			s.skip(fmt.Sprintf("the lag on broker %d", b.ID), err)
 		}
 	})
 	for _, g := range s.Groups {
-		for _, id := range slices.SortedFunc(maps.Keys(g.committed), partitionID.compare) {
-			if end, isAsked := endsFor(id)[id]; isAsked && end >= 0 {
-				g.addLag(id, end-g.committed[id])
-			} else if s.partition(id) != nil { // else its topic was deleted
-				g.IsPartial = true
-			}
-		}
+		g.measure(extents)
 	}
 	slices.SortFunc(s.Groups, func(a, b *Group) int {
 		return cmp.Or(cmp.Compare(b.Lag, a.Lag), cmp.Compare(a.ID, b.ID))
 	})
 }
 
-// readEnds sets the values of a map to the high watermarks of its partitions, or to -1.
-func readEnds(leader *connection, ends map[partitionID]int64) error {
-	const latest, partitionsPerRequest = -1, 2000
-	sorted := slices.SortedFunc(maps.Keys(ends), partitionID.compare)
-	for some := range slices.Chunk(sorted, partitionsPerRequest) {
-		req := kmsg.NewPtrListOffsetsRequest()
-		for i, id := range some {
-			if i == 0 || id.topic != some[i-1].topic {
-				req.Topics = append(req.Topics, kmsg.ListOffsetsRequestTopic{Topic: id.topic})
-			}
-			p, t := kmsg.NewListOffsetsRequestTopicPartition(), &req.Topics[len(req.Topics)-1]
-			p.Partition, p.Timestamp = id.index, latest
-			t.Partitions = append(t.Partitions, p)
+func (g *Group) measure(extents map[partitionID]*extent) {
+	for _, id := range slices.SortedFunc(maps.Keys(g.committed), partitionID.compare) {
+		switch x := extents[id]; {
+		case x == nil:
+		case x.end < 0:
+			g.IsPartial = true
+		default:
+			g.addLag(id, x.end-g.committed[id])
+			g.Deleted += max(x.start-g.committed[id], 0)
 		}
-		resp, err := request[*kmsg.ListOffsetsResponse](leader, req)
+	}
+}
+
+func readExtents(leader *connection, extents map[partitionID]*extent) error {
+	const earliest, latest, partitionsPerRequest = -2, -1, 2000
+	sorted := slices.SortedFunc(maps.Keys(extents), partitionID.compare)
+	for some := range slices.Chunk(sorted, partitionsPerRequest) {
+		starts, err := listOffsets(leader, some, earliest)
 		if err != nil {
 			return err
 		}
-		for _, t := range resp.Topics {
-			for _, p := range t.Partitions {
-				if p.ErrorCode == 0 {
-					ends[partitionID{t.Topic, p.Partition}] = p.Offset
-				}
+		ends, err := listOffsets(leader, some, latest)
+		if err != nil {
+			return err
+		}
+		for _, id := range some {
+			if end, ok := ends[id]; ok {
+				*extents[id] = extent{starts[id], end}
 			}
 		}
 	}
 	return nil
+}
+
+// listOffsets takes sorted partitions. Its result lacks those with an error.
+func listOffsets(
+	leader *connection, partitions []partitionID, timestamp int64,
+) (map[partitionID]int64, error) {
+	req := kmsg.NewPtrListOffsetsRequest()
+	for i, id := range partitions {
+		if i == 0 || id.topic != partitions[i-1].topic {
+			req.Topics = append(req.Topics, kmsg.ListOffsetsRequestTopic{Topic: id.topic})
+		}
+		p, t := kmsg.NewListOffsetsRequestTopicPartition(), &req.Topics[len(req.Topics)-1]
+		p.Partition, p.Timestamp = id.index, timestamp
+		t.Partitions = append(t.Partitions, p)
+	}
+	resp, err := request[*kmsg.ListOffsetsResponse](leader, req)
+	if err != nil {
+		return nil, err
+	}
+	offsets := map[partitionID]int64{}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			if p.ErrorCode == 0 {
+				offsets[partitionID{t.Topic, p.Partition}] = p.Offset
+			}
+		}
+	}
+	return offsets, nil
 }

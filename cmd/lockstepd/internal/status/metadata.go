@@ -105,22 +105,22 @@ func (s *survey) readMinISRs(via *connection) {
 		}
 	}
 	const key = "min.insync.replicas"
-	values, err := readNumbers(via, kmsg.ConfigResourceTypeTopic, slices.Compact(topics), key)
+	values, err := readConfig(via, kmsg.ConfigResourceTypeTopic, slices.Compact(topics), key)
 	if errors.Is(err, kerr.TopicAuthorizationFailed) {
 		s.note(key + " of some topics: the user lacks DescribeConfigs on them")
 	} else if err != nil {
 		s.skip(key, err)
 	}
 	for _, p := range s.partitions {
-		p.minISR = values[p.topic]
+		p.minISR, _ = strconv.Atoi(values[p.topic]) // 0: unknown
 	}
 }
 
-// readNumbers returns the value of a config by resource. It may return some with an error.
-func readNumbers(
+// readConfig returns the value of a config by resource. It may return some with an error.
+func readConfig(
 	via *connection, kind kmsg.ConfigResourceType, names []string, key string,
-) (values map[string]int, failure error) {
-	values = map[string]int{}
+) (values map[string]string, failure error) {
+	values = map[string]string{}
 	for some := range slices.Chunk(names, namesPerRequest) {
 		req := kmsg.NewPtrDescribeConfigsRequest()
 		for _, name := range some {
@@ -135,7 +135,7 @@ func readNumbers(
 		for _, r := range resp.Resources {
 			failure = cmp.Or(failure, kerr.ErrorForCode(r.ErrorCode))
 			for _, c := range r.Configs {
-				values[r.ResourceName], _ = strconv.Atoi(textOf(c.Value)) // the broker has validated it
+				values[r.ResourceName] = textOf(c.Value)
 			}
 		}
 	}
@@ -150,8 +150,8 @@ func (s *survey) readOffsetsReplicas() {
 	}
 	for id, link := range s.links { // any broker will do
 		name := strconv.Itoa(int(id))
-		values, _ := readNumbers(link, kmsg.ConfigResourceTypeBroker, []string{name}, offsetsReplicasKey)
-		s.offsetsReplicas = values[name]
+		values, _ := readConfig(link, kmsg.ConfigResourceTypeBroker, []string{name}, offsetsReplicasKey)
+		s.offsetsReplicas, _ = strconv.Atoi(values[name]) // 0: unknown
 		return
 	}
 }

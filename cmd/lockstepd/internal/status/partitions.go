@@ -48,7 +48,8 @@ func (r *Report) checkPartitions() {
 		Kind: "partitions-offline", Severity: Error, Page: pageElections,
 		Cause: "no live replica is known to have all committed records; see the controller's log",
 	})
-	const lagging = "catches up after a start, or has a slow disk, a bad link or corrupt records"
+	const lagging = "catches up after a start, cannot reach or authenticate to the leader, or " +
+		"has a slow disk; its log says which"
 	r.report(underMinISR, "below min.insync.replicas, where writes with acks=all fail", Problem{
 		Kind: "partitions-under-min-isr", Severity: Error, Page: pagePartitions,
 		Cause: oneOf(underMinISR.brokers) + " " + lagging,

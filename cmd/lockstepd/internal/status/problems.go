@@ -37,6 +37,7 @@ func (r *Report) diagnose(maxDiskUse int) {
 	}
 	r.checkPartitions()
 	r.checkReassignments()
+	r.checkGroups()
 	r.checkOffsetsTopic()
 	slices.SortStableFunc(r.Problems, func(a, b Problem) int {
 		return cmp.Compare(a.Severity, b.Severity) // "error" is before "warning"
@@ -72,8 +73,12 @@ func describe(err error) string {
 }
 
 func noBroker(err error) Problem {
+	text := "no broker accepts the connection: "
+	if isSilence(err) {
+		text = "no broker responds: "
+	}
 	p := Problem{
-		Kind: "no-broker", Severity: Error, Text: "no broker responds: " + describe(err),
+		Kind: "no-broker", Severity: Error, Text: text + describe(err),
 		Cause: "the port is a controller's, or needs TLS or SASL settings from --command-config",
 		Page:  pageSecurity,
 	}
@@ -154,7 +159,7 @@ func (r *Report) checkBroker(b *Broker) {
 		return
 	case Down:
 		p.Text = fmt.Sprintf("broker %d is down: %s", b.ID, describe(b.failure))
-		p.Cause = "its process or machine has stopped, or it is still starting"
+		p.Cause = "its process or machine has stopped, or it is starting and waits for a controller"
 		if r.isRackDown(b.Rack) {
 			p.Cause = fmt.Sprintf("rack %s has failed: none of its brokers responds", b.Rack)
 		} else if b.Replicas == 0 && len(r.partitions) > 0 {
@@ -213,7 +218,10 @@ func (r *Report) checkDisks(b *Broker, maxUse int) {
 	}
 	for _, d := range b.Disks {
 		name := fmt.Sprintf("log directory %s of broker %d", d.Path, b.ID)
-		const noSpace = "retention keeps more records than fit, or other files use the volume"
+		noSpace := "retention keeps more records than fit, or other files use the volume"
+		if d.takesNoWrites && d.use() < 90 {
+			noSpace = "the volume has free bytes, so it has run out of inodes, or a quota is used up"
+		}
 		switch {
 		case d.IsOffline:
 			r.add(Problem{
@@ -235,6 +243,20 @@ func (r *Report) checkDisks(b *Broker, maxUse int) {
 }
 
 func size(bytes int64) string { return humanize.Bytes(uint64(max(bytes, 0))) }
+
+// checkGroups spares a group without members, which may have been abandoned.
+func (r *Report) checkGroups() {
+	for _, g := range r.Groups {
+		if g.Deleted > 0 && g.State != "Empty" {
+			r.add(Problem{
+				Kind: "group-overtaken", Severity: Warning, Page: pageClients,
+				Text: fmt.Sprintf("%s were deleted before group %s has committed them",
+					count(g.Deleted, "offset"), g.ID),
+				Cause: "its consumers are stuck or too slow for the retention",
+			})
+		}
+	}
+}
 
 func (r *Report) checkOffsetsTopic() {
 	if r.offsetsReplicas <= len(r.Brokers) {

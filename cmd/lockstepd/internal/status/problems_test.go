@@ -74,6 +74,9 @@ var mishaps = []mishap{
 	}},
 	{"two brokers advertise one address", func(r *Report) { r.broker(3).Address = "n0" },
 		[]string{"broker-shares-address: advertised.listeners"}},
+	{"retention has overtaken two groups", func(r *Report) {
+		r.Groups = []*Group{{State: "Empty", Deleted: 5}, {State: "Stable", Deleted: 5}}
+	}, []string{"group-overtaken: too slow"}},
 	{"a follower lags", func(r *Report) { r.fail(Up, 2) },
 		[]string{"partitions-under-replicated: broker 2 is running, but"}},
 	{"an election waits", func(r *Report) { r.partitions[0].leader = -1 },

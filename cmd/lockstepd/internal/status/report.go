@@ -105,6 +105,8 @@ type Disk struct {
 	IsCordoned bool   `json:"cordoned"`
 	Total      int64  `json:"totalBytes"` // -1: unknown
 	Free       int64  `json:"freeBytes"`
+
+	takesNoWrites bool // whatever its free bytes are
 }
 
 // Totals counts topics and partitions, including the internal ones. A partition counts only in
@@ -133,6 +135,8 @@ type Group struct {
 	State string `json:"state"`
 	// Lag is the number of offsets after the committed ones. It omits a partition without a commit.
 	Lag int64 `json:"lag"`
+	// Deleted is the part of Lag that lies below the log start offsets.
+	Deleted int64 `json:"deleted"`
 	// IsPartial is set if Lag also omits partitions whose offsets could not be read.
 	IsPartial bool   `json:"partial"`
 	Furthest  string `json:"furthestBehind,omitempty"` // the partition with the highest lag
@@ -173,7 +177,9 @@ func (r *Report) broker(id int32) *Broker {
 }
 
 // isFull allows for the last blocks of a volume, which a broker cannot use.
-func (d Disk) isFull() bool { return d.Total > 0 && d.Free <= min(d.Total/50, 64<<20) }
+func (d Disk) isFull() bool {
+	return d.takesNoWrites || d.Total > 0 && d.Free <= min(d.Total/50, 64<<20)
+}
 
 // use is the percentage of the volume that is not free, or 0 if that is unknown.
 func (d Disk) use() int {

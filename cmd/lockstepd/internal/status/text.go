@@ -127,6 +127,9 @@ func (r *Report) groupTable() string {
 		if g.IsPartial {
 			lag = "at least " + lag
 		}
+		if g.Deleted > 0 {
+			lag += fmt.Sprintf(" (%s deleted)", humanize.Comma(g.Deleted))
+		}
 		rows = append(rows, []any{g.ID, g.State, lag, g.Furthest})
 	}
 	return longTable([]any{"GROUP", "STATE", "LAG", "FURTHEST BEHIND"}, rows, mostGroups)
