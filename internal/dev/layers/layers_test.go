@@ -64,7 +64,8 @@ func goFiles(t *testing.T, tree fs.FS) (files []string) {
 		switch base := path.Base(name); {
 		case err != nil || name == ".":
 			return err
-		case d.IsDir() && (base[0] == '.' || base == "testdata" || base == "node_modules"):
+		case d.IsDir() && (base[0] == '.' || base == "testdata" || base == "node_modules" ||
+			name == "dist"):
 			return fs.SkipDir
 		case !d.IsDir() && path.Ext(name) == ".go":
 			files = append(files, name)
