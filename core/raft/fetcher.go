@@ -151,10 +151,7 @@ func (f *fetcher) send(to network.Addr) {
 // ours. If it is dead instead, the leader must not be without our fetches for long: with one of three voters dead it commits nothing
 // meanwhile, answers no heartbeat, and gives up in the end.
 func (f *fetcher) patience() time.Duration {
-	if _, ok := f.n.state.(*follower); ok && f.astray {
-		return f.n.cfg.FetchTimeout / 4
-	}
-	if f.isSearching() {
+	if f.isImpatient() {
 		return f.n.cfg.FetchTimeout / 4
 	}
 	return f.n.cfg.FetchMaxWait + f.n.cfg.RequestTimeout

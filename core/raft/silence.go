@@ -66,10 +66,13 @@ func (f *fetcher) isSearching() bool {
 	return f.n.env.Loop.Now() < f.searchUntil && (f.astray || !f.n.isFollower())
 }
 
+// isImpatient reports whether the next fetch goes to any voter, and gets a short timeout.
+func (f *fetcher) isImpatient() bool { return f.astray && f.n.isFollower() || f.isSearching() }
+
 // onSend runs before a fetch leaves.
 func (f *fetcher) onSend(req *kmsg.FetchRequest) {
 	switch {
-	case f.isSearching():
+	case f.isImpatient():
 		req.MaxWaitMillis = 0 // it may reach a live leader, which must respond in time
 	case f.n.isFollower() && f.failures == 0 && req.ReplicaID == f.n.cfg.NodeID:
 		f.sentAt = f.n.env.Loop.Now()

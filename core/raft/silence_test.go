@@ -9,7 +9,7 @@ import (
 	"github.com/lockstep/lockstep/core/wire"
 )
 
-func TestOnlyASearchingFetchDoesNotWaitAtTheLeader(t *testing.T) {
+func TestFetchWithAShortTimeoutDoesNotWaitAtTheLeader(t *testing.T) {
 	const silence = time.Second
 	c := newCluster(t, 1, 1, 1)
 	c.awaitCaughtUp()
@@ -31,5 +31,7 @@ func TestOnlyASearchingFetchDoesNotWaitAtTheLeader(t *testing.T) {
 	f.astray, f.failures = true, 1
 	expect("after a timeout", 0, false)
 	f.searchUntil = c.world.Now()
-	expect("after the search", n.cfg.FetchMaxWait, false)
+	expect("to any voter, after the search", 0, false)
+	f.astray = false
+	expect("to the leader, after the search", n.cfg.FetchMaxWait, false)
 }
