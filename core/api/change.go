@@ -67,7 +67,8 @@ func (k *call) reportChange(resp kmsg.Response, done func()) {
 		Host: k.client.host, Request: k.req.Body, Response: resp,
 		IsDecidedHere: k.controllerSide || k.api().controller == nil, IsFinal: k.conn != nil,
 		HasBegun: k.change.hasBegun, IsRepeated: k.change.isRepeated,
-		IsUnprivileged: k.change.isUnprivileged, Waiting: k.change.waiting, Resets: k.change.resets,
+		IsUnprivileged: k.change.isUnprivileged,
+		Partitions:     &env.ChangedPartitions{Waiting: k.change.waiting, Resets: k.change.resets},
 	}
 	if !k.client.isNode {
 		c.Principal = k.client.principal.String()

@@ -52,7 +52,7 @@ func TestWaitingDeletionOfRecordsIsReportedAtOnceAndAtShutdown(t *testing.T) {
 	c.nodes[leader.id%3].loop.Pause()
 	x.send(deleteRecordsRequest(2, "t", 0, 2))
 	early := leader.awaitChange(c, kmsg.DeleteRecords)
-	if early.Response != nil || !early.Waiting[event.Partition{Topic: "t"}] {
+	if early.Response != nil || !early.Changed().Waiting[event.Partition{Topic: "t"}] {
 		t.Errorf("while it waits: %+v", early)
 	}
 	isDown := false
@@ -60,7 +60,7 @@ func TestWaitingDeletionOfRecordsIsReportedAtOnceAndAtShutdown(t *testing.T) {
 	leader.loop.After(10*time.Millisecond, func() { leader.broker.Shutdown(func(error) { isDown = true }) })
 	c.until("the leader is down", func() bool { return isDown })
 	all := c.changes(kmsg.DeleteRecords)
-	if len(all) != 2 || all[1].Response == nil || len(all[1].Waiting) != 1 {
+	if len(all) != 2 || all[1].Response == nil || len(all[1].Changed().Waiting) != 1 {
 		t.Errorf("after the shutdown: %+v", all)
 	}
 }
@@ -148,7 +148,7 @@ func TestCommitIsReportedUnlessItContinuesItsConnectionsProgress(t *testing.T) {
 		consumer.code("commit", step.by.commit(int16(10-i), "t", id, step.offset, nil).ErrorCode, nil)
 		var got []int64
 		for _, c := range consumer.changes(kmsg.OffsetCommit) {
-			got = append(got, c.Resets[event.Partition{Topic: "t"}])
+			got = append(got, c.Changed().Resets[event.Partition{Topic: "t"}])
 		}
 		if fmt.Sprint(got) != step.want {
 			t.Errorf("step %d: %v, want %s", i, got, step.want)

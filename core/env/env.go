@@ -136,6 +136,20 @@ type Change struct {
 	// IsUnprivileged says that no ACL on this node lets the client make a change of this kind. It is
 	// set only for the controller's APIs, which a broker forwards without a check.
 	IsUnprivileged bool
+	// Partitions may be nil. It is a pointer, so that a Change is comparable.
+	Partitions *ChangedPartitions
+}
+
+// Changed returns the content of Partitions, which is empty for nil.
+func (c *Change) Changed() ChangedPartitions {
+	if c.Partitions == nil {
+		return ChangedPartitions{}
+	}
+	return *c.Partitions
+}
+
+// ChangedPartitions is what a Change says of partitions besides its response.
+type ChangedPartitions struct {
 	// Waiting are the partitions whose records a DeleteRecords has deleted on the leader, and for
 	// whose followers it had to wait.
 	Waiting map[event.Partition]bool

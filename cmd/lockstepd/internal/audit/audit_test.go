@@ -105,7 +105,7 @@ func TestOnlyAWaitingDeletionOfRecordsHasAnUnknownOutcome(t *testing.T) {
 			Topic: "t", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 7}, {Partition: 1}},
 		}}},
 		IsDecidedHere: true, IsFinal: true, HasBegun: true,
-		Waiting: map[event.Partition]bool{{Topic: "t"}: true},
+		Partitions: &env.ChangedPartitions{Waiting: map[event.Partition]bool{{Topic: "t"}: true}},
 	}
 	if got := outcomes(c); got != `topic "t", partition 0 (before offset 7): started` {
 		t.Error(got)
@@ -182,7 +182,7 @@ func TestRepeatedPartitionOfAResetHasOneLine(t *testing.T) {
 	}
 	got := outcomes(env.Change{
 		Request: req, Response: resp, IsDecidedHere: true,
-		Resets: map[event.Partition]int64{{Topic: "t"}: 7},
+		Partitions: &env.ChangedPartitions{Resets: map[event.Partition]int64{{Topic: "t"}: 7}},
 	})
 	if want := `group "", topic "t", partition 0 (offset 99, was 7): done`; got != want {
 		t.Errorf("got %s, want %s", got, want)

@@ -45,11 +45,11 @@ func (d describer) deletedRecords(q *kmsg.DeleteRecordsRequest) {
 			r := results.take(id)
 			result, detail := outcome{done, 0}, words("log start offset %s", r.LowWatermark)
 			switch {
-			case !hasResponse && !d.Waiting[id]:
+			case !hasResponse && !d.Changed().Waiting[id]:
 				continue
 			case !hasResponse:
 				result, detail = outcome{started, 0}, recordsBefore(p.Offset)
-			case r.ErrorCode != 0 && d.Waiting[id]:
+			case r.ErrorCode != 0 && d.Changed().Waiting[id]:
 				result, detail = outcome{unknown, r.ErrorCode}, recordsBefore(p.Offset)
 			case r.ErrorCode != 0:
 				result = outcome{failed, r.ErrorCode}
@@ -116,7 +116,7 @@ func (d describer) resetOffsets(q *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCo
 		for _, p := range t.Partitions {
 			r := result{key(t.Topic, t.TopicID, p.Partition), p.ErrorCode}
 			offset := offsets.take(r.Partition)
-			was, isReset := d.Resets[event.Partition{Topic: t.Topic, Index: p.Partition}]
+			was, isReset := d.Changed().Resets[event.Partition{Topic: t.Topic, Index: p.Partition}]
 			repeats[r]--
 			if repeats[r] > 0 || !isReset && p.ErrorCode == 0 {
 				continue

@@ -29,7 +29,7 @@ func newSample(key, version, code int16) *sample {
 	s := &sample{texts: map[string]reflect.Value{}, Change: env.Change{
 		Principal: "User:eve", Host: "10.0.0.7", IsDecidedHere: true, IsFinal: true, HasBegun: true,
 		Request: kmsg.RequestForKey(key), Response: kmsg.ResponseForKey(key),
-		Resets: map[event.Partition]int64{{Topic: "name"}: 1},
+		Partitions: &env.ChangedPartitions{Resets: map[event.Partition]int64{{Topic: "name"}: 1}},
 	}}
 	s.fill(reflect.ValueOf(s.Request).Elem(), "request", code)
 	s.fill(reflect.ValueOf(s.Response).Elem(), "response", code)
