@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -76,12 +77,15 @@ func testResetSource(t *testing.T, reason string, step func(*proc, *moving)) {
 	eventually(t, "a follower misses the source", func() bool {
 		return resuming.status().Nodes[0].Failure != ""
 	})
+	// A follower that sees the source before it has the new records gives another reason.
+	resuming.nodes[0].signal(syscall.SIGSTOP)
 	mustSucceed(t, os.RemoveAll(source.data()))
 	mustSucceed(t, os.Rename(earlier, source.data()))
 	startAll([]*proc{source})
 	if len(resumed) > 1 {
 		newMoving(t, seeds).produce("x", "y", "z")
 	}
+	resuming.nodes[0].signal(syscall.SIGCONT)
 	saving.nodes[0].start()
 	for _, s := range []*standbySite{saving, resuming} {
 		s.nodes[0].awaitLog("stopped following, to keep the last cut")
