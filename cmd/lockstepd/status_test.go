@@ -114,6 +114,16 @@ func TestStatusNamesMistakesOfASetup(t *testing.T) {
 	awaitStatus(t, statusArgs(seed), exitFailed, "broker 1 does not respond", "advertised.listeners")
 }
 
+func TestStatusShowsNoDisksOfBrokersThatShareAnAddress(t *testing.T) {
+	t.Parallel()
+	nodes := newCluster(t, 3, "")
+	nodes[2].terminate()
+	nodes[2].args = append(nodes[2].args, "--set", "advertised.listeners=PLAINTEXT://"+nodes[1].addr())
+	nodes[2].start()
+	awaitStatus(t, statusArgs(nodes[0].addr()), exitFailed, "brokers 2 and 3 both advertise",
+		"2 - "+nodes[1].addr()+" up 0 0 - 3 - "+nodes[1].addr()+" up 0 0 -")
+}
+
 func TestStatusSaysWhatACLsHide(t *testing.T) {
 	t.Parallel()
 	ca := testcerts.New("test authority")

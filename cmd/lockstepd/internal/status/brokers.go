@@ -30,10 +30,17 @@ func (s *survey) visit(b *Broker) {
 		s.mu.Unlock()
 		s.readGroups(b, link)
 	}
-	if err == nil { // last, because a disk that hangs blocks the connection
+	if err == nil && !s.sharesAddress(b) { // last, because a disk that hangs blocks the connection
 		s.readDisks(b, link)
 		explainCordons(b, link)
 	}
+}
+
+// sharesAddress reports whether a response from the broker's address may be another broker's.
+func (r *Report) sharesAddress(b *Broker) bool {
+	return slices.ContainsFunc(r.Brokers, func(other *Broker) bool {
+		return other != b && !other.isFenced && other.Address == b.Address
+	})
 }
 
 func (s *survey) probe(b *Broker) (*connection, error) {
@@ -90,8 +97,11 @@ func explainCordons(b *Broker, link *connection) {
 		return
 	}
 	id := strconv.Itoa(int(b.ID))
-	values, err := readConfig(link, kmsg.ConfigResourceTypeBroker, []string{id}, "cordoned.log.dirs")
+	values, _ := readConfig(link, kmsg.ConfigResourceTypeBroker, []string{id}, "cordoned.log.dirs")
+	if cordoned, isKnown := values[id]; !isKnown || cordoned != "" {
+		return
+	}
 	for i := range b.Disks {
-		b.Disks[i].takesNoWrites = b.Disks[i].IsCordoned && err == nil && values[id] == ""
+		b.Disks[i].takesNoWrites = b.Disks[i].IsCordoned
 	}
 }

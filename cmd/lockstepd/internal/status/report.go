@@ -72,7 +72,7 @@ const (
 	VoterDown   VoterState = "down"
 )
 
-// Broker is a registered broker, or an unregistered one that has replicas.
+// Broker is a broker that is registered or has replicas.
 type Broker struct {
 	ID       int32       `json:"id"`
 	Rack     string      `json:"rack"`
@@ -161,7 +161,7 @@ type partition struct {
 	minISR           int // 0: unknown
 }
 
-// missing returns the replicas outside the ISR, other than those that a reassignment adds.
+// missing returns the replicas that are outside the ISR, and that no reassignment is adding.
 func (p *partition) missing() []int32 {
 	return slices.DeleteFunc(slices.Clone(p.replicas), func(id int32) bool {
 		return slices.Contains(p.isr, id) || slices.Contains(p.adding, id)
