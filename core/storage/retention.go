@@ -84,7 +84,8 @@ func (r *retention) run(limit int64, done func(error)) {
 		if len(stored) < len(r.leaving) {
 			start = r.leaving[len(stored)].base
 		}
-		r.deleteAtOnce(start, stored, done) // their task, or one that has passed it, may wait for space
+		// The task that deletes these segments may wait for space, or behind a task that does.
+		r.deleteAtOnce(start, stored, done)
 		return
 	}
 	if ends := r.missingSnapshots(gone); len(ends) > 0 && !l.isFull() {
