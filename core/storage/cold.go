@@ -127,7 +127,7 @@ func (c *coldRead) seek() {
 
 // writtenSize is up to where a segment's bytes are on disk.
 func (l *Log) writtenSize(g *segment) int64 {
-	if e := l.recent.firstUnwritten(l.fetchable); e != nil && e.seg == g {
+	if e := l.recent.batchFrom(l.fetchable, l.fetchable); e != nil && e.seg == g {
 		return int64(e.pos)
 	}
 	return g.size

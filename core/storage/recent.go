@@ -212,13 +212,13 @@ func (r *recent) find(offset int64) int {
 	return -1
 }
 
-// firstUnwritten returns the first batch that does not end by fetchable, or nil. The ring has all
-// such batches, so an offset before its first one lies in a gap that compaction left.
-func (r *recent) firstUnwritten(fetchable int64) *recentBatch {
-	if r.n > 0 && fetchable < r.at(0).base {
+// batchFrom returns the log's first batch that ends after offset, if the ring has it. The ring has
+// all batches from fetchable on, so there an offset before its first one lies in a gap.
+func (r *recent) batchFrom(offset, fetchable int64) *recentBatch {
+	if r.n > 0 && fetchable <= offset && offset < r.at(0).base {
 		return r.at(0)
 	}
-	if i := r.find(fetchable); i >= 0 {
+	if i := r.find(offset); i >= 0 {
 		return r.at(i)
 	}
 	return nil

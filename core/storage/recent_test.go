@@ -52,3 +52,19 @@ func TestUnwrittenBatchesAfterAGapAreNotOnDisk(t *testing.T) {
 		l.recent.forget(1, l.fetchable)
 	}
 }
+
+func TestATruncationIntoAGapDropsTheUnwrittenBatchesAfterIt(t *testing.T) {
+	s := describedScene(t, false)
+	l, epoch := s.log, s.log.LatestEpoch()
+	end := l.LogEndOffset()
+	l.recent.forget(0, end)
+	l.AppendAsFollower(batch(end+10, epoch, 1, 1, 1), nil, func(error) {})
+	s.must("truncate", func(done func(error)) { l.TruncateTo(end+5, done) })
+	next := batch(end+7, epoch, 1, 1, 1)
+	s.must("append", func(done func(error)) { l.AppendAsFollower(next, nil, done) })
+	s.restart()
+	all := s.content(s.log)
+	if a, b := all[len(all)-2].NextOffset(), all[len(all)-1].BaseOffset(); a != end || b != end+7 {
+		t.Errorf("the last gap is from %d to %d, want from %d to %d", a, b, end, end+7)
+	}
+}

@@ -67,8 +67,7 @@ func (t *truncator) truncateEpochs(done func(error)) {
 // findCut says where the log is to be cut for offset.
 func (t *truncator) findCut(offset int64) cut {
 	l := t.log
-	if i := l.recent.find(offset); i >= 0 {
-		e := l.recent.at(i)
+	if e := l.recent.batchFrom(offset, l.fetchable); e != nil {
 		return cut{offset: min(offset, e.base), seg: e.seg, pos: int64(e.pos)}
 	}
 	c := cut{offset: offset, seg: l.segments.floor(offset), pos: -1}
