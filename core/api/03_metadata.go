@@ -64,9 +64,13 @@ func metadataRefused(req *kmsg.MetadataRequest, err *kerr.Error) *kmsg.MetadataR
 	return resp
 }
 
+// metadataBrokers lists the unfenced brokers. If there is none, this broker lists itself:
+// librdkafka drops all brokers that a response omits, and may hang without any.
 func (k *call) metadataBrokers() (brokers []kmsg.MetadataResponseBroker) {
+	isLast := k.server.anyBroker() < 0
 	k.server.Image().Brokers(func(b *metadata.Broker) bool {
-		if at, ok := b.Endpoint(k.listener); ok && !b.Fenced {
+		isListed := !b.Fenced || isLast && b.ID == k.server.Config.NodeID
+		if at, ok := b.Endpoint(k.listener); ok && isListed {
 			brokers = append(brokers, kmsg.MetadataResponseBroker{NodeID: b.ID, Host: at.Host, Port: int32(at.Port), Rack: rackOf(b)})
 		}
 		return true

@@ -217,3 +217,16 @@ func TestDescribeQuorumIsForwarded(t *testing.T) {
 		}
 	}
 }
+
+// librdkafka drops its connections to all brokers that a response omits, and may then hang.
+func TestTheLastBrokerListsItselfUntilItHasStopped(t *testing.T) {
+	c := start(t, 1)
+	x, n := c.client(), c.nodes[0]
+	x.topic("t", 1)
+	n.loop.After(0, func() { n.broker.Shutdown(func(error) {}) })
+	x.until("the fence", func() bool { return n.broker.Image().Broker(1).Fenced })
+	resp := ask[*kmsg.MetadataResponse](x, metadataRequest(12))
+	if len(resp.Brokers) != 1 || resp.Brokers[0].NodeID != 1 {
+		t.Errorf("the brokers are %+v, want broker 1", resp.Brokers)
+	}
+}
