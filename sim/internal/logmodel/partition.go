@@ -70,7 +70,10 @@ type Partition struct {
 	Repeated     []OffsetRange // of batches that repeat others
 	Losses       []LossRange
 	Registration Registration
-	Cleaned      Cleaned
+	// OutdatedIn is the leader epoch in which `lockstepd recover` last continued from a registration
+	// that contradicts the committed ISR; 0: none.
+	OutdatedIn int32
+	Cleaned    Cleaned
 	// RepairedFrom is the highest offset below which a repair may have left a gap. A repair copies
 	// no records from below the log start.
 	RepairedFrom int64

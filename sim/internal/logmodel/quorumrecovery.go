@@ -18,8 +18,19 @@ func (c *Cluster) UndoLostChanges(img *metadata.Image) {
 			c.ForgetCommitted(p, 0, p.Committed.LastLeader(p)+1)
 		case !exists && !slices.ContainsFunc(p.Replicas, hasRecords):
 			c.retire(p)
+		case exists && p.Registration.contradicts(p.In(img)):
+			p.OutdatedIn = p.In(img).LeaderEpoch
 		}
 	}
+}
+
+// contradicts reports whether a recovered partition does not assign a member of the committed ISR,
+// or has a last known leader outside it.
+func (r Registration) contradicts(recovered *metadata.Partition) bool {
+	isUnassigned := func(id int32) bool { return !recovered.HasReplica(id) }
+	isOutside := func(id int32) bool { return len(r.ISR) > 0 && !slices.Contains(r.ISR, id) }
+	return slices.ContainsFunc(r.ISR, isUnassigned) ||
+		slices.ContainsFunc(slices.Concat(recovered.ISR, recovered.LastKnownELR), isOutside)
 }
 
 // retire makes later events of a partition's name and topic id those of a new partition.

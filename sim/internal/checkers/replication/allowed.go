@@ -37,6 +37,9 @@ func (c *Checker) allowedLoss(
 			return judge.EligibleDied
 		}
 	}
+	if committed.Epoch < p.OutdatedIn && p.OutdatedIn <= epoch {
+		return judge.DisksLost // those of the voters; reviewLoss narrows it if a replica has the batch
+	}
 	switch {
 	case !c.LapsedELR:
 	case disks >= committed.MinISR:
