@@ -27,7 +27,7 @@ const (
 	pageOneNode    = "docs/running.md#configuration"
 )
 
-// diagnose fills in Problems and Totals. It does no I/O.
+// diagnose fills in Problems, Notes and Totals. It does no I/O.
 func (r *Report) diagnose(maxDiskUse int) {
 	r.checkQuorum()
 	r.checkAddresses()
@@ -39,6 +39,7 @@ func (r *Report) diagnose(maxDiskUse int) {
 	r.checkReassignments()
 	r.checkGroups()
 	r.checkOffsetsTopic()
+	r.noteIdleBrokers()
 	slices.SortStableFunc(r.Problems, func(a, b Problem) int {
 		return cmp.Compare(a.Severity, b.Severity) // "error" is before "warning"
 	})

@@ -24,6 +24,7 @@ func healthy(brokers int) *Report {
 		})
 	}
 	r.Quorum.Voters = []Voter{{1, VoterUp, 0}, {3, VoterUp, 0}, {100, VoterUp, 0}}
+	r.Brokers[0].Leaders = 1
 	r.partitions = []*partition{{
 		partitionID: partitionID{"t", 0}, leader: 1, minISR: 2,
 		replicas: []int32{1, 2, 3}, isr: []int32{1, 2, 3},
@@ -100,6 +101,9 @@ var mishaps = []mishap{
 		r.partitions[0].replicas, r.partitions[0].adding = []int32{1, 2, 3, 4}, []int32{4}
 		r.fail(Fenced, 4)
 	}, []string{"broker-fenced: ", "reassignment-stuck: broker 4 is fenced"}},
+	{"a broker has lost its leaderships", func(r *Report) {
+		r.partitions[0].leader, r.broker(1).Leaders, r.broker(2).Leaders = 2, 0, 1
+	}, []string{"broker-leads-nothing: stalled"}},
 	{"a controller is down", func(r *Report) { r.Quorum.Voters[2].State = VoterDown },
 		[]string{"voter-down: cannot reach controller 1"}},
 	{"a controller lags", func(r *Report) { r.Quorum.Voters[2].State = VoterBehind },
@@ -114,7 +118,7 @@ func (m mishap) problems() []Problem {
 	r := healthy(4)
 	m.plant(r)
 	r.diagnose(90)
-	return r.Problems
+	return slices.Concat(r.Problems, r.Notes)
 }
 
 func TestEachMishapIsNamedWithItsCause(t *testing.T) {

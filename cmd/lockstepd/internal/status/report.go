@@ -14,6 +14,8 @@ type Report struct {
 	Cluster string    `json:"cluster"` // empty: no broker has responded
 	// Problems has the errors first.
 	Problems []Problem `json:"problems"`
+	// Notes are states that may be a problem's symptom, and that do not change the exit code.
+	Notes []Problem `json:"notes"`
 	// Unchecked says what the report lacks, and why.
 	Unchecked []string `json:"unchecked"`
 
@@ -47,6 +49,7 @@ type Severity string
 const (
 	Error   Severity = "error"   // some requests fail
 	Warning Severity = "warning" // a further failure may make them fail
+	Note    Severity = "note"    // clients are served
 )
 
 // Quorum is the controllers, as their leader sees them.

@@ -52,8 +52,9 @@ func Check(ctx context.Context, o Options) *Report {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	s := &survey{Options: &o, ctx: ctx, links: map[int32]*connection{}, Report: &Report{
-		Time: time.Now().UTC().Truncate(time.Second), Problems: []Problem{}, Unchecked: []string{},
-		Brokers: []*Broker{}, Reassignments: []Reassignment{}, Groups: []*Group{},
+		Time: time.Now().UTC().Truncate(time.Second), Problems: []Problem{}, Notes: []Problem{},
+		Unchecked: []string{}, Brokers: []*Broker{}, Reassignments: []Reassignment{},
+		Groups: []*Group{},
 	}}
 	if err := s.run(); err != nil {
 		s.Problems = []Problem{noBroker(err)}

@@ -138,10 +138,11 @@ func (r *Report) groupTable() string {
 func (r *Report) problemList() string {
 	var rows [][]any
 	all, listed := map[string]int{}, map[string]int{}
-	for _, p := range r.Problems {
+	found := slices.Concat(r.Problems, r.Notes)
+	for _, p := range found {
 		all[p.Kind]++
 	}
-	for _, p := range r.Problems {
+	for _, p := range found {
 		if listed[p.Kind]++; listed[p.Kind] > mostOfOneKind {
 			continue
 		}
@@ -160,7 +161,7 @@ func (r *Report) problemList() string {
 	if len(r.Unchecked) > 0 {
 		return table(rows) + "No problem was found in the rest.\n"
 	}
-	return "The cluster is healthy.\n"
+	return table(rows) + "The cluster is healthy.\n"
 }
 
 // count is "1 topic" or "2 topics".
