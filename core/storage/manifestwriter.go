@@ -104,7 +104,7 @@ func (w *manifestWriter) current() manifest {
 // task that runs alone, so two writes never overlap.
 func (w *manifestWriter) save(done func(error)) {
 	l := w.log
-	m, removals := w.current(), w.removals
+	m := w.current()
 	if l.home == nil || w.isLost || m.equals(&w.stored) {
 		done(nil)
 		return
@@ -113,6 +113,17 @@ func (w *manifestWriter) save(done func(error)) {
 		w.withdraw(done)
 		return
 	}
+	w.write(m, done)
+}
+
+// markMixed replaces the manifest by one without descriptions that says that the log IsMixed.
+func (w *manifestWriter) markMixed(done func(error)) {
+	m := manifest{generation: w.stored.generation + 1, topicID: w.log.topicID, flags: isMixed}
+	w.write(m, done)
+}
+
+func (w *manifestWriter) write(m manifest, done func(error)) {
+	l, removals := w.log, w.removals
 	d, name, tmp := l.env.Disk, l.path(ManifestFile), l.path(nextManifestFile)
 	// A full disk deletes segments at once, also while a step waits for space.
 	unlessOutdated := func(step func(func(error))) func(func(error)) {

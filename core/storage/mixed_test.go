@@ -41,13 +41,8 @@ func TestAReturnedSegmentChangesNoAnswerOfASingleReplica(t *testing.T) {
 }
 
 func TestAMixedLogKeepsItsRecordsAndItsMarkUntilItIsAccepted(t *testing.T) {
-	s := describedScene(t, false)
-	name := s.log.path(ManifestFile)
-	old := bytes.Clone(s.disk.Peek(name))
-	s.roll(s.log)
-	s.must("shutdown", s.m.Shutdown)
+	s := mixedScene(t)
 	want := s.log.LogEndOffset()
-	s.disk.Overwrite(name, old)
 	for range 2 {
 		if s.restart(); !s.log.IsMixed() || s.log.LogEndOffset() != want {
 			t.Fatalf("mixed=%t, and the log ends at %d", s.log.IsMixed(), s.log.LogEndOffset())
@@ -57,6 +52,48 @@ func TestAMixedLogKeepsItsRecordsAndItsMarkUntilItIsAccepted(t *testing.T) {
 	s.wait(3 * lateWriteDelay)
 	if s.restart(); s.log.IsStartInDoubt() || s.count(event.FileCorrupt) > 0 {
 		t.Errorf("the log is still in doubt: %+v", s.events)
+	}
+}
+
+// mixedScene has stopped, and has a manifest from before its last roll.
+func mixedScene(t *testing.T) *tieredScene {
+	s := describedScene(t, false)
+	name := s.log.path(ManifestFile)
+	old := bytes.Clone(s.disk.Peek(name))
+	s.roll(s.log)
+	s.must("shutdown", s.m.Shutdown)
+	s.disk.Overwrite(name, old)
+	return s
+}
+
+func TestAMixedLogKeepsItsMarkIfAFullDiskWithdrawsTheManifest(t *testing.T) {
+	s := mixedScene(t)
+	s.restart()
+	s.must("withdraw", s.log.manifest.withdraw)
+	if s.restart(); !s.log.IsMixed() {
+		t.Error("the log has lost its mark")
+	}
+}
+
+func TestAMixedLogKeepsItsMarkWhereverItsRecoveryIsKilled(t *testing.T) {
+	for turns, hasEnded := 0, false; !hasEnded; turns++ {
+		s := mixedScene(t)
+		// The recovery drops the last two segments, and so withdraws the manifest.
+		end := s.log.LogEndOffset()
+		for _, base := range []int64{end + 1, end + 2} {
+			if err := s.disk.Put(s.log.pathOf(base, logSuffix), make([]byte, 100)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.loop.Kill()
+		s.disk.Kill()
+		s.begin(func(error) { hasEnded = true })
+		for i := 0; i < turns && !hasEnded; i++ {
+			s.world.Step()
+		}
+		if s.restart(); !s.log.IsMixed() {
+			t.Fatalf("the log has lost its mark in a kill after %d turns", turns)
+		}
 	}
 }
 

@@ -118,6 +118,8 @@ func (p *opener) dropManifest(next func(error)) {
 		next(nil)
 	case l.home.isInherited:
 		l.manifest.withdraw(next)
+	case p.hasCorruptManifest && p.plan.IsMixed: // an outdated one is the only proof of that
+		l.manifest.markMixed(next)
 	case p.hasCorruptManifest:
 		l.manifest.removeCorrupt(next)
 	default:
@@ -215,11 +217,14 @@ func (p *opener) adoptWalk(g *segment, w *walkedSegment, kept *recovery.Kept) {
 }
 
 func (p *opener) withdrawManifest(next func(error)) {
-	if !p.plan.WithdrawsManifest || !p.names.has(ManifestFile) {
+	switch {
+	case !p.plan.WithdrawsManifest || !p.names.has(ManifestFile):
 		next(nil)
-		return
+	case p.plan.IsMixed: // the manifest is the only proof of that, and a crash may follow
+		p.log.manifest.markMixed(next)
+	default:
+		p.log.manifest.withdraw(next)
 	}
-	p.log.manifest.withdraw(next)
 }
 
 // removeRest removes the segments after a cut, the last one first, so a power loss leaves no hole.

@@ -160,7 +160,7 @@ func (r *logReader) readManifest(next func(error)) {
 		case l.home != nil && !l.home.isInherited:
 			r.found.Listing = recovery.Unwritten
 		}
-		next(nil)
+		r.readWithdrawnMark(next)
 		return
 	}
 	r.found.Listing = recovery.Lost
@@ -184,6 +184,21 @@ func (r *logReader) readManifest(next func(error)) {
 	}, func(err error) {
 		r.hasCorruptManifest = errors.Is(err, ErrCorrupt)
 		next(unlessCorrupt(err))
+	})
+}
+
+// readWithdrawnMark finds a mixed log whose manifest a full disk has withdrawn. It ignores an
+// invalid file, because an unfinished manifest has the same name.
+func (r *logReader) readWithdrawnMark(next func(error)) {
+	l := r.log
+	if r.found.Listing != recovery.Unwritten || !r.names.has(nextManifestFile) {
+		next(nil)
+		return
+	}
+	readExisting(l.env.Disk, l.path(nextManifestFile), func(b []byte, _ error) {
+		m, err := parseManifest(b, l.partition)
+		r.found.WasMixed = err == nil && m.flags&isMixed != 0
+		next(nil)
 	})
 }
 
