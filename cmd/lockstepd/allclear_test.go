@@ -96,7 +96,8 @@ func TestCheckAgreesWithTheStart(t *testing.T) {
 	mustSucceed(t, client.ProduceSync(deadline(t), &kgo.Record{Topic: topic}).FirstErr())
 	first.terminate()
 	damages := map[string]func(root string) error{"nothing": func(string) error { return nil }}
-	damages["a partition in both directories"] = func(root string) error {
+	const twins = "a partition in both directories"
+	damages[twins] = func(root string) error {
 		in, _ := filepath.Glob(filepath.Join(root, "b", topic+"-*"))
 		return os.CopyFS(filepath.Join(root, "a", filepath.Base(in[0])), os.DirFS(in[0]))
 	}
@@ -117,6 +118,10 @@ func TestCheckAgreesWithTheStart(t *testing.T) {
 		}
 		mustSucceed(t, damage(p.dir))
 		f, _ := checked(t, text)
+		isNamed := strings.Contains(strings.Join(f.Warnings, "\n"), "has this log too")
+		if isNamed != (name == twins) {
+			t.Errorf("%s: check warns of %q", name, f.Warnings)
+		}
 		p.start()
 		isReady := func() bool { return strings.Contains(p.logged(), "ready on") }
 		eventually(t, "the start ends after "+name, func() bool { return isReady() || !p.running() })

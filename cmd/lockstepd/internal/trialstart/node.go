@@ -34,7 +34,7 @@ const (
 
 // Node starts a whole node on copies of its log directories, without other nodes. The error is that
 // of the start, and the warnings name the directories that it would take offline and the logs that
-// it would truncate.
+// it would truncate or set aside.
 func Node(cfg *config.Config) (warnings []string, err error) {
 	roots := backup.LogDirPaths(cfg)
 	files := map[string]int{} // by subdirectory; those of one name start together
@@ -119,6 +119,10 @@ func (t *nodeTrial) Emit(e *event.Event) {
 	case event.Recovered:
 		if e.Len > 0 {
 			t.warnings = append(t.warnings, recoveryOf(e.Partition.String(), e).String())
+		}
+	case event.FileCorrupt:
+		if e.IsSetAside {
+			t.warnings = append(t.warnings, "a partition is in two log directories; at start: "+e.Note)
 		}
 	case event.LogDirOffline:
 		t.warnings = append(t.warnings, "the node would take a log directory offline: "+e.Note)
