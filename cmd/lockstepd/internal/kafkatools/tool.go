@@ -95,6 +95,10 @@ func (t *tool) parseAndRun(args []string, run func() error) int {
 	if errors.Is(err, pflag.ErrHelp) {
 		return terminal.ExitOK
 	}
+	if t.isZooKeeperFlag(err) {
+		err = fmt.Errorf("%w: like Kafka 4, Lockstep has no ZooKeeper. Give a broker's address "+
+			"instead, such as --bootstrap-server localhost:9092", err)
+	}
 	if err == nil {
 		err = run()
 	}
@@ -103,6 +107,16 @@ func (t *tool) parseAndRun(args []string, run func() error) int {
 		return terminal.ExitFailed
 	}
 	return terminal.ExitOK
+}
+
+// isZooKeeperFlag reports whether err rejects a flag with which old tutorials name the cluster.
+func (t *tool) isZooKeeperFlag(err error) bool {
+	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if !ok || t.flags.Lookup("bootstrap-server") == nil {
+		return false
+	}
+	name := unknown.GetSpecifiedName()
+	return name == "zookeeper" || name == "authorizer-properties"
 }
 
 // given returns the named flags that are on the command line. --flag=false does not count.
