@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -24,8 +25,9 @@ import (
 // tools, they run without a time limit, and a signal ends them cleanly.
 type console struct {
 	*tool
-	role  string // "producer" or "consumer"
-	topic string
+	role   string // "producer" or "consumer"
+	format string // "reader" or "formatter"
+	topic  string
 
 	roleConfig  string   // --producer.config or --consumer.config
 	clientPairs []string // --command-property
@@ -33,9 +35,10 @@ type console struct {
 	formatPairs []string // --reader-property or --formatter-property
 }
 
-// newConsole defines the common flags. format is "reader" or "formatter".
+// newConsole defines the common flags.
 func newConsole(role, format, usage string, stdout, stderr io.Writer) *console {
-	c := &console{tool: newTool("kafka-console-"+role+".sh", usage, stdout, stderr), role: role}
+	c := &console{tool: newTool("kafka-console-"+role+".sh", usage, stdout, stderr)}
+	c.role, c.format = role, format
 	c.flags.StringVar(&c.topic, "topic", "", "the topic's `name`")
 	c.flags.StringVar(&c.roleConfig, role+".config", "",
 		"a `file` like --command-config, which overrides it")
@@ -119,6 +122,18 @@ func (c *console) clientProperties() (*properties, error) {
 	resolved, err := clientconfig.Resolve(p.list())
 	p.setAll(resolved)
 	return p, err
+}
+
+// warnOfMisplaced names the properties without an effect. format has those of the reader or
+// formatter, which has read all keys that it knows.
+func (c *console) warnOfMisplaced(format *properties) {
+	format.warnOfUnused(c.stderr)
+	for _, pair := range c.clientPairs {
+		if key, _, _ := strings.Cut(pair, "="); format.used[key] {
+			printf(c.stderr, "warning: %s has no effect as a client property: pass it with "+
+				"--%s-property\n", key, c.format)
+		}
+	}
 }
 
 // overrideWithFlags applies the flags that stand for a property. keys has the property by flag.

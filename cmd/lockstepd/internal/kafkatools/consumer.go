@@ -73,7 +73,10 @@ func (t *consumerTool) configureOutput() error {
 	if t.formatter, err = newFormatter(p); err != nil {
 		return err
 	}
-	p.warnOfUnused(t.stderr)
+	t.warnOfMisplaced(p)
+	if p.has("parse.key") {
+		printf(t.stderr, "warning: parse.key is the producer's; print.key=true prints the keys\n")
+	}
 	if terminal.Is(t.stdout) { // any producer could send it escape sequences
 		t.stdout = safetext.NewWriter(t.stdout)
 	}

@@ -83,9 +83,8 @@ func newLineParser(p *properties) (*lineParser, error) {
 		headersDelimiter:    separators["headers.delimiter"],
 		headersKeySeparator: separators["headers.key.separator"],
 	}
-	if p.has("null.marker") {
-		l.nullMarker = new(p.text("null.marker", ""))
-		separators["null.marker"] = *l.nullMarker
+	if marker := p.text("null.marker", ""); p.has("null.marker") {
+		l.nullMarker, separators["null.marker"] = &marker, marker
 	}
 	requireDistinct(p, separators, "null.marker", "key.separator")
 	requireDistinct(p, separators,

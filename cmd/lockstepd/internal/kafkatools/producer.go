@@ -71,7 +71,7 @@ func (t *producerTool) configure() error {
 	if t.parser, err = newLineParser(format); err != nil {
 		return err
 	}
-	format.warnOfUnused(t.stderr)
+	t.warnOfMisplaced(format)
 	client, err := t.clientProperties()
 	if err != nil {
 		return err
