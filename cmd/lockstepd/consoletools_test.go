@@ -111,6 +111,20 @@ func TestConsoleConsumerResetsAnOffsetAfterTheEndOfTheLog(t *testing.T) {
 	})
 }
 
+func TestConsoleConsumerWarnsOfAnOffsetAfterTheEnd(t *testing.T) {
+	t.Parallel()
+	c := newConsoles(t)
+	c.produce("a\nb\n", "--topic events")
+	const warning = "after the end of partition events-0, whose log end offset is 2"
+	for offset, want := range map[string]bool{"2": false, "3": true, "latest": false} {
+		code, _, errs := c.run("consumer", "",
+			"--topic events --partition 0 --max-messages 0 --offset "+offset)
+		if code != exitOK || strings.Contains(errs, warning) != want {
+			t.Errorf("--offset %s: exit code %d: %s", offset, code, errs)
+		}
+	}
+}
+
 func TestConsoleConsumerCommitsExactlyWhatItHasPrinted(t *testing.T) {
 	t.Parallel()
 	c := newConsoles(t)

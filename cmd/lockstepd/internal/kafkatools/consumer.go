@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"os/signal"
+	"strconv"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -150,8 +151,24 @@ func (t *consumerTool) checkTopic(ctx context.Context, admin *kgo.Client) error 
 	case err == nil && int(t.partition) >= len(partitions):
 		t.warn(fmt.Errorf("topic %s has no partition %d yet, only 0 to %d",
 			t.topic, t.partition, len(partitions)-1))
+	case err == nil:
+		t.checkOffset(ctx, admin)
 	}
 	return nil
+}
+
+// checkOffset warns of an --offset that the log has not reached.
+func (t *consumerTool) checkOffset(ctx context.Context, admin *kgo.Client) {
+	offset, err := strconv.ParseInt(t.offset, 10, 64)
+	if err != nil { // earliest or latest
+		return
+	}
+	ends, _ := kadm.NewClient(admin).ListEndOffsets(ctx, t.topic) // the fetch reports a failure
+	if end, ok := ends.Lookup(t.topic, t.partition); ok && end.Err == nil && offset > end.Offset {
+		t.warn(fmt.Errorf("--offset %d is after the end of partition %s, whose log end offset "+
+			"is %d, so auto.offset.reset=%s applies",
+			offset, topicPartition{t.topic, t.partition}, end.Offset, t.config.reset))
+	}
 }
 
 // consume joins the group, prints records, commits, and leaves the group.
