@@ -43,7 +43,17 @@ func (r *Result) Surprise() string {
 		differs = append(differs, fmt.Sprintf("the schedule expects %s, not %s", said.Outcome, is.Outcome))
 	}
 	if said.Digest != "" && said.Digest != is.Digest {
-		differs = append(differs, fmt.Sprintf("it had digest %s with build %s; this is build %s", said.Digest, r.Schedule.Build, schedule.Build()))
+		differs = append(differs, otherDigest(said.Digest, r.Schedule.Build))
 	}
 	return strings.Join(differs, "; ")
+}
+
+// otherDigest describes a digest that a run has not repeated. Builds that do not know their commit
+// have one name, so an equal name does not prove equal code.
+func otherDigest(digest, build string) string {
+	if build == "" || build == schedule.Build() {
+		return fmt.Sprintf("it had digest %s; the schedule or the program has changed since", digest)
+	}
+	return fmt.Sprintf("it had digest %s with build %s; this is build %s",
+		digest, build, schedule.Build())
 }

@@ -21,10 +21,16 @@ func TestASurpriseIsTold(t *testing.T) {
 		t.Errorf("%q of %s", same.Surprise(), again)
 	}
 	again.Expected = schedule.Expected{Digest: "0123456789abcdef", Outcome: "P1"}
+	again.Build = "lockstep-1+other"
 	other := Run(again, RunOptions{}).Surprise()
-	for _, want := range []string{"expects P1, not passed", "digest 0123456789abcdef with build " + s.Build} {
+	for _, want := range []string{"expects P1, not passed", "digest 0123456789abcdef with build " + again.Build} {
 		if !strings.Contains(other, want) {
 			t.Errorf("no %q in %q", want, other)
 		}
+	}
+	again.Build = schedule.Build()
+	if got := Run(again, RunOptions{}).Surprise(); !strings.Contains(got, "0123456789abcdef; ") ||
+		strings.Contains(got, again.Build) {
+		t.Errorf("with this build's name: %q", got)
 	}
 }
