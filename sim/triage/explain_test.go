@@ -131,3 +131,21 @@ func TestRunIsTheSameUpToTheMomentFromWhichItIsDrawnAnew(t *testing.T) {
 		t.Errorf("part at %s, drawn anew from %s", trace.Clock(p.A[0].T), trace.Clock(began.Add(at)))
 	}
 }
+
+// A file of the metadata log has two harms, and is behind two waivers.
+func TestExplanationNamesADamagedFileOnce(t *testing.T) {
+	text, err := os.ReadFile("../testdata/schedules/segment-lacks-its-last-byte.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := schedule.ParseSchedule(string(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var printed wideTerminal
+	Explain(s, nil).Print(&printed)
+	if got := printed.String(); strings.Count(got, "harm behind ") != 1 ||
+		!strings.Contains(got, "harm behind voter-disk-lost, file-damaged: ") {
+		t.Error(got)
+	}
+}

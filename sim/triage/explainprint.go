@@ -47,13 +47,8 @@ func (x *Explanation) Print(w io.Writer) {
 
 // printHarms prints the harms behind the waivers that the run has used, or was denied.
 func (x *Explanation) printHarms(w io.Writer) {
-	for _, g := range x.Result.Unchecked {
-		for _, h := range g.Harms {
-			table.Paragraph(w, "harm behind "+g.Waiver+": ", h)
-		}
-	}
-	if found := x.Result.Violations; len(found) > 0 && found[0].Harm != "" {
-		table.Paragraph(w, "harm behind "+found[0].Waiver+": ", found[0].Harm)
+	for _, line := range judge.HarmLines(x.Result.Unchecked, x.Result.Violations) {
+		table.Paragraph(w, line.Label, line.Harm)
 	}
 }
 

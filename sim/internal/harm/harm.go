@@ -53,7 +53,7 @@ var texts = map[Kind]string{
 	DiskLost:      "loss of fsynced writes",
 	Corrupt:       "corrupt records",
 	DamagedFile:   "corrupt or missing file",
-	DamagedShared: "corrupt or missing file for all logs",
+	DamagedShared: "corrupt or missing file", // such a file has both harms, and is listed once
 	Cut:           "corruption before a start",
 	Purged:        "removed segments",
 	Wiped:         "lost log",

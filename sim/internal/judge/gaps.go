@@ -3,6 +3,8 @@ package judge
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/lockstep/lockstep/scheduler"
 	"github.com/lockstep/lockstep/sim/internal/harm"
@@ -66,9 +68,34 @@ func (u *use) gap(w Waiver) Gap {
 		}
 	}
 	for _, h := range u.harms {
-		g.Harms = append(g.Harms, describeHarm(h))
+		if text := describeHarm(h); !slices.Contains(g.Harms, text) {
+			g.Harms = append(g.Harms, text)
+		}
 	}
 	return g
+}
+
+// HarmLine is a harm, and a label with all the waivers that it is behind.
+type HarmLine struct{ Label, Harm string }
+
+// HarmLines lists each harm once that is behind a waiver which a run has used, or was denied.
+func HarmLines(gaps []Gap, found []Violation) (lines []HarmLine) {
+	if len(found) > 0 && found[0].Harm != "" {
+		gaps = append(slices.Clip(gaps), Gap{Waiver: found[0].Waiver, Harms: []string{found[0].Harm}})
+	}
+	waivers := map[string][]string{}
+	for _, g := range gaps {
+		for _, h := range g.Harms {
+			if waivers[h] == nil {
+				lines = append(lines, HarmLine{Harm: h})
+			}
+			waivers[h] = append(waivers[h], g.Waiver)
+		}
+	}
+	for i, line := range lines {
+		lines[i].Label = "harm behind " + strings.Join(waivers[line.Harm], ", ") + ": "
+	}
+	return lines
 }
 
 // describeHarm is a harm with its times; empty for nil.
