@@ -45,13 +45,16 @@ func idleFaults(r *sim.Result) string {
 }
 
 // printScope prints what a verdict rests on: the checker that found a violation, or what a run
-// without one did not check.
+// without one did not check. The harms behind its waivers follow.
 func printScope(w io.Writer, r *sim.Result) {
 	switch r.Verdict() {
 	case sim.Violated:
 		printChecker(w, "", r.Violations[0].Checker)
 	case sim.Passed, sim.Inconclusive:
 		printGaps(w, gapsOf(r), r.Reason())
+	}
+	for _, line := range judge.HarmLines(r.Unchecked, r.Violations) {
+		table.Paragraph(w, line.Label, line.Harm)
 	}
 }
 

@@ -46,6 +46,13 @@ func expectOutput(t *testing.T, command []string, code int, phrases ...string) s
 	return out
 }
 
+func TestReplayNamesTheHarmBehindAWaiver(t *testing.T) {
+	const file = "../testdata/excuses/file-damaged.txt"
+	const harm = "harm behind file-damaged: corrupt or missing file on node 1, t0-0/"
+	expectOutput(t, []string{"replay", "--quiet", file}, 0, harm)
+	expectOutput(t, []string{"replay", "--quiet", "--strict", "file-damaged", file}, 1, harm)
+}
+
 func TestReplaySaysWhatItDidNotCheck(t *testing.T) {
 	t.Setenv("COLUMNS", "80")
 	command := []string{"replay", "--quiet", needsWaiver}
