@@ -15,12 +15,15 @@ import (
 )
 
 // TestMain is also the main of the processes that class grade starts. It prints a line of its own
-// first, as a custom main may.
+// first, as a custom main may. As "replay" it is a program whose run never ends.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == "class" {
 		fmt.Println(`{"program": "custom"}`)
 		lesson.DefaultLimit.Memory = 96 << 20 // is reached sooner
 		Main()
+	}
+	if len(os.Args) > 1 && os.Args[1] == "replay" {
+		Main(neverReturns)
 	}
 	os.Unsetenv("COLUMNS") // wrapped output would not match
 	m.Run()

@@ -34,6 +34,10 @@ const memoryLimit = 1 << 30
 // runsManySeeds lists the commands whose heap gets huge pages, which saves CPU time.
 var runsManySeeds = []string{"campaign", "explore", "fuzz"}
 
+// stopsWithin is how long replay and explain may run after a signal. A run looks for the signal only
+// when its simulated time advances, so a core that spins would ignore it.
+const stopsWithin = 5 * time.Second
+
 // launched is when the process began.
 var launched = time.Now()
 
@@ -74,6 +78,9 @@ func Main(checkers ...sim.Checker) {
 	if _, err := schemata.Active(); err != nil {
 		os.Exit(p.failed(err))
 	}
+	if len(os.Args) > 1 && (os.Args[1] == "replay" || os.Args[1] == "explain") {
+		context.AfterFunc(p.ctx, exitIfStuck)
+	}
 	os.Exit(p.main(os.Args[1:]))
 }
 
@@ -92,6 +99,14 @@ func untilInterrupted() context.Context {
 		os.Exit(exitInterrupted)
 	}()
 	return ctx
+}
+
+// exitIfStuck is for commands that have nothing to save or to clean up after a signal.
+func exitIfStuck() {
+	time.Sleep(stopsWithin)
+	fmt.Fprintf(os.Stderr, "lockstep: the run has not stopped %s after the signal. If it spins, "+
+		"SIGQUIT prints where\n", stopsWithin)
+	os.Exit(exitInterrupted)
 }
 
 // main runs one command. A command whose answer could not be written has failed, whatever it found.
