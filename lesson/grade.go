@@ -3,6 +3,7 @@ package lesson
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/sim/schedule"
@@ -47,6 +48,9 @@ func (l *Lesson) Grade(s *schedule.Schedule, limit Limit) (g Grade, err error) {
 	switch {
 	case g.Idle:
 		g.Why = append(g.Why, "nothing was changed")
+	case r.Verdict() == run.Violated && !l.Task.HasFaults() && isOfSettings(r.Violations[0]):
+		g.Why = append(g.Why, "the cluster or its clients do not work with these settings, so "+
+			"choose less extreme values: "+withoutPromise(r.Violations[0]))
 	case r.Verdict() == run.Violated: // a bug of the core, or more faults than its promises survive
 		g.Why = append(g.Why, "the cluster violated a guarantee, please show this to your "+
 			"teacher: "+r.Reason())
@@ -62,4 +66,15 @@ func (l *Lesson) Grade(s *schedule.Schedule, limit Limit) (g Grade, err error) {
 	}
 	g.Passed = len(g.Why) == 0
 	return g, nil
+}
+
+// isOfSettings reports whether extreme settings explain a violation: the run did not settle in its
+// time, or a broker has rejected a client's timeout.
+func isOfSettings(v run.Violation) bool {
+	return v.Promise == "P9" || strings.Contains(v.Text, "INVALID_TRANSACTION_TIMEOUT") ||
+		strings.Contains(v.Text, "INVALID_SESSION_TIMEOUT")
+}
+
+func withoutPromise(v run.Violation) string {
+	return strings.TrimPrefix(v.Text, v.Promise+" broken: ")
 }

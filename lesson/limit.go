@@ -58,6 +58,8 @@ func (l Limit) watch(s *schedule.Schedule) (*Seen, error) {
 	case why != nil:
 		runtime.GC() // the next run is not to pay for what this one had
 		return nil, why
+	case r.Verdict() == run.Broken && turns == 0 && r.Stack == "": // no node has started
+		return nil, fmt.Errorf("the cluster cannot start with these settings: %s", r.Bug)
 	case r.Verdict() == run.Broken:
 		return nil, fmt.Errorf("the simulator failed, please show this to your teacher: %s", r.Bug)
 	}
