@@ -102,7 +102,8 @@ No experiment covers MirrorMaker.
 
 The cluster has the rules of Apache Kafka. '--model lockstepd' selects
 [those of lockstepd](simulator.md#safe-settings), and '--election-rule most-complete' only
-[its elections](recovery.md#elections-after-an-outage).
+[its elections](recovery.md#elections-after-an-outage). Only a case that sets them has the silence
+timeout and the reports of stalled links.
 
 ## All experiments
 

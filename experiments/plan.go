@@ -44,7 +44,7 @@ func newPlan(e *Experiment, c *Case, seed uint64, rule string) *Plan {
 	if rule == electionrule.Lockstepd && e.ownTiming && !p.Options.HasFastFailover() {
 		p.Options.Properties = append(p.Options.Properties, config.KeyFastFailover+"=false")
 	}
-	p.Options.Properties = electionrule.With(p.Options.Properties, rule)
+	p.Options.Properties = electionrule.ForExperiment(p.Options.Properties, rule)
 	sim.SortFaults(p.Faults)
 	return p
 }

@@ -147,7 +147,7 @@ func (c Config) length() time.Duration {
 // simulator leaves to chance: delays, sync times, what a power loss takes.
 func (c Config) Schedule(seed uint64) *sim.Schedule {
 	o := sim.Options{Cluster: sim.Canonical().Cluster, For: c.length(), Settle: 120 * time.Second, Unbounded: true}
-	o.Properties = electionrule.With(nil, c.rule)
+	o.Properties = electionrule.ForExperiment(nil, c.rule)
 	o.Cluster.Voters, o.Cluster.Combined = 1, c.Combined
 	if c.Combined {
 		o.Cluster.Voters = 3

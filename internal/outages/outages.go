@@ -30,7 +30,7 @@ func (c Case) String() string { return c.Model + "/" + c.FailureCase.String() }
 // Schedule returns the case's schedule. The seed decides the delays, and so the active controller.
 func (c Case) Schedule(seed uint64) *schedule.Schedule {
 	s := c.FailureCase.Schedule(seed)
-	s.Options.Properties = append(s.Options.Properties, electionrule.Model(c.Model).Properties()...)
+	s.Set(electionrule.Model(c.Model).Properties()...)
 	return s
 }
 

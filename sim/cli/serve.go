@@ -223,4 +223,4 @@ func (p *program) endServing(c *serve.Server, control *http.Server, out string) 
 }
 
 // properties returns the settings of --model, and after them those of --set, which win.
-func (o *serveFlags) properties() []string { return append(o.model.Properties(), o.set...) }
+func (o *serveFlags) properties() []string { return append(o.model.Properties(o.set...), o.set...) }

@@ -59,9 +59,18 @@ func Of(properties []string) string {
 // Only the model Lockstepd has request pipelining, unless the properties set that too.
 func With(properties []string, rule string) []string {
 	if rule == Lockstepd {
-		return withDefaults(properties, Model(rule).Properties()...)
+		return withDefaults(properties, Model(rule).Properties(properties...)...)
 	}
 	return withDefaults(properties, Key+"="+OrKafka(rule), config.KeyPipelining+"=false")
+}
+
+// ForExperiment is With, but leaves the silence timeout and the reports of stalled links off unless
+// the properties set them. The claims of experiments count on the session and lag timeouts.
+func ForExperiment(properties []string, rule string) []string {
+	if rule == Lockstepd {
+		properties = withDefaults(properties, config.KeySilence+"=0", config.KeyCutOffHandOver+"=false")
+	}
+	return With(properties, rule)
 }
 
 // OrKafka returns the rule, or Kafka's if it is empty.

@@ -54,28 +54,38 @@ func (m *modelOfRule) Set(name string) error {
 	return m.Model.Set(name)
 }
 
-// Properties returns the model's settings as "key=value"; none if the flag is not set.
-func (m Model) Properties() []string {
+// Properties returns the model's settings as "key=value"; none if the flag is not set. given are
+// the user's settings: as in lockstepd, a session timeout there wins over the silence timeout.
+func (m Model) Properties(given ...string) []string {
 	rule, isOn, journal := config.RuleKafka, "=false", "0"
+	var failover []string // a simulated cluster has them off by default
 	switch m {
 	case "":
 		return nil
 	case Lockstepd:
 		rule, isOn, journal = config.RuleMostComplete, "=true", config.DefaultJournalBytes
+		failover = []string{config.KeyCutOffHandOver + isOn}
+		if !hasKey(given, "broker.session.timeout.ms") {
+			silence := config.FindBroker(config.KeySilence).Default
+			failover = append(failover, config.KeySilence+"="+silence)
+		}
 	}
-	return []string{
+	return append([]string{
 		Key + "=" + rule, config.KeyCoordination + isOn, config.KeyFastFailover + isOn,
 		config.KeyJournalBytes + "=" + journal, config.KeyPipelining + isOn,
 		config.KeyFetchPipelining + isOn,
-	}
+	}, failover...)
+}
+
+func hasKey(properties []string, key string) bool {
+	isOfKey := func(p string) bool { return strings.HasPrefix(p, key+"=") }
+	return slices.ContainsFunc(properties, isOfKey)
 }
 
 // withDefaults returns the properties with those settings whose keys they lack.
 func withDefaults(properties []string, settings ...string) []string {
 	for _, setting := range settings {
-		key, _, _ := strings.Cut(setting, "=")
-		hasKey := func(p string) bool { return strings.HasPrefix(p, key+"=") }
-		if !slices.ContainsFunc(properties, hasKey) {
+		if key, _, _ := strings.Cut(setting, "="); !hasKey(properties, key) {
 			properties = append(slices.Clip(properties), setting)
 		}
 	}

@@ -18,7 +18,8 @@ func TestModelGivesTheKeysThatARunLacks(t *testing.T) {
 		"--model lockstepd": {
 			given, Key + "=most-complete", "replica.coordination.enable=true",
 			"log.journal.max.bytes=67108864", "socket.request.pipelining.enable=true",
-			"replica.fetch.pipelining.enable=true",
+			"replica.fetch.pipelining.enable=true", "leader.cut.off.handover.enable=true",
+			"broker.silence.timeout.ms=2000",
 		},
 
 		"--model redpanda":                        nil,
@@ -34,5 +35,21 @@ func TestModelGivesTheKeysThatARunLacks(t *testing.T) {
 			err == nil && !slices.Equal(got, want) {
 			t.Errorf("%s: %v, %v", args, got, err)
 		}
+	}
+}
+
+func TestASessionTimeoutWinsOverTheModelsSilenceTimeout(t *testing.T) {
+	got := With([]string{"broker.session.timeout.ms=30000"}, Lockstepd)
+	if hasKey(got, "broker.silence.timeout.ms") {
+		t.Error(got)
+	}
+}
+
+func TestExperimentsKeepTheirTimeouts(t *testing.T) {
+	const given = "leader.cut.off.handover.enable=true"
+	got := ForExperiment([]string{given}, Lockstepd)
+	if !slices.Contains(got, "broker.silence.timeout.ms=0") || !slices.Contains(got, given) ||
+		slices.Contains(got, "broker.silence.timeout.ms=2000") {
+		t.Error(got)
 	}
 }
