@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/internal/admin/rebalance"
 	"github.com/lockstep/lockstep/internal/admin/rebalance/plan"
 	"github.com/lockstep/lockstep/internal/base/safetext"
@@ -53,8 +54,8 @@ func (p *movePrinter) plan(r *rebalance.Report) {
 		fmt.Fprintln(w, "\nPARTITION\tREPLICAS\tTO COPY")
 	}
 	for _, m := range r.Moves[:min(len(r.Moves), movesShown)] {
-		fmt.Fprintf(w, "%s\t%s -> %s\t%s\n", safetext.Line(m.ID.String()), idsText(m.From),
-			idsText(m.To), sizeText(m.Bytes*int64(len(m.Adding()))))
+		fmt.Fprintf(w, "%s\t%s -> %s\t%s\n", safetext.Line(m.ID.String()), event.IDs(m.From),
+			event.IDs(m.To), sizeText(m.Bytes*int64(len(m.Adding()))))
 	}
 	_ = w.Flush() // a buffer takes everything
 	p.printf("%s", &text)
@@ -186,10 +187,6 @@ func rackOf(b plan.Change) string {
 		return "-"
 	}
 	return safetext.Line(b.Rack)
-}
-
-func idsText(ids []int32) string {
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ",")
 }
 
 func counted(n int, noun string) string {

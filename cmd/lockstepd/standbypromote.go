@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/lockstep/lockstep/internal/admin/standby"
 	"github.com/lockstep/lockstep/internal/base/terminal"
@@ -190,7 +191,7 @@ func (o *promoteOptions) tell(p *standby.Promotion, stdout io.Writer) {
 		"can start now\n", o.Config.NodeID, p.Cluster, formatMoment(p.AsOf))
 	if others := otherNodes(p.Nodes, o.Config); others != nil && o.Cut == 0 {
 		fmt.Fprintf(stdout, "promote each other node (%s) with: lockstepd standby promote %s\n",
-			joinIDs(others), o.flagsForOthers(p))
+			event.IDs(others), o.flagsForOthers(p))
 	}
 }
 
@@ -198,7 +199,7 @@ func (o *promoteOptions) tell(p *standby.Promotion, stdout io.Writer) {
 func (o *promoteOptions) flagsForOthers(p *standby.Promotion) string {
 	flags, voters := fmt.Sprintf("--cut %d --yes", p.Cut), &o.restore.voters
 	if p.Without != nil {
-		flags += " --without " + joinIDs(p.Without)
+		flags += " --without " + event.IDs(p.Without)
 	}
 	if o.WithoutTiering {
 		flags += " --without-tiering"
@@ -224,8 +225,4 @@ func otherNodes(all []int32, cfg *config.Config) (others []int32) {
 		}
 	}
 	return others
-}
-
-func joinIDs(ids []int32) string {
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ",")
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/rebuild"
 	"github.com/lockstep/lockstep/sim"
@@ -54,17 +55,13 @@ func printPartitions(w io.Writer, r *rebuild.Report, all bool) {
 			offsets = fmt.Sprintf("%d to %d", p.After.Start, p.After.End)
 		}
 		name := fmt.Sprintf("%s-%d", p.Topic, p.Index)
-		_ = t.Append(name, idList(p.ISR), describeCopies(p), leader, offsets)
+		_ = t.Append(name, event.IDs(p.ISR), describeCopies(p), leader, offsets)
 	}
 	_ = t.Render()
 	if whole > mostListed && !all {
 		fmt.Fprintf(w, "%s more lost nothing: --all lists them\n",
 			sim.Count(whole-mostListed, "partition"))
 	}
-}
-
-func idList(ids []int32) string {
-	return strings.Trim(strings.ReplaceAll(fmt.Sprint(ids), " ", ","), "[]")
 }
 
 // describeCopies has a line for each replica.

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -151,7 +152,7 @@ func eligibleLeaders(
 			for _, topic := range resp.Topics {
 				for _, p := range topic.Partitions {
 					elr[topicPartition{orElse(topic.Topic, ""), p.Partition}] =
-						[2]string{joinIDs(p.EligibleLeaderReplicas), joinIDs(p.LastKnownELR)}
+						[2]string{event.IDs(p.EligibleLeaderReplicas), event.IDs(p.LastKnownELR)}
 				}
 			}
 			next := resp.NextCursor
@@ -211,18 +212,14 @@ func (t *topicsTool) printPartition(
 		leader = fmt.Sprint(p.Leader)
 	}
 	printf(t.stdout, "\tTopic: %s\tPartition: %d\tLeader: %s\tReplicas: %s\tIsr: %s",
-		topic, p.Partition, leader, joinIDs(p.Replicas), joinIDs(p.ISR))
+		topic, p.Partition, leader, event.IDs(p.Replicas), event.IDs(p.ISR))
 	if r, ok := d.reassignments[topic][p.Partition]; ok {
 		printf(t.stdout, "\tAdding Replicas: %s\tRemoving Replicas: %s",
-			joinIDs(r.AddingReplicas), joinIDs(r.RemovingReplicas))
+			event.IDs(r.AddingReplicas), event.IDs(r.RemovingReplicas))
 	}
 	elr, known := d.elr[topicPartition{topic, p.Partition}]
 	if !known {
 		elr = [2]string{"N/A", "N/A"}
 	}
 	printf(t.stdout, "\tElr: %s\tLastKnownElr: %s\n", elr[0], elr[1])
-}
-
-func joinIDs(ids []int32) string {
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ",")
 }
