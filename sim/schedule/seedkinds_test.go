@@ -201,7 +201,6 @@ func TestKindsThatCannotBeDrawnAreRejected(t *testing.T) {
 	}
 }
 
-// docs/simulator.md states this number.
 func TestAny320SeedsHaveEveryQuietScenario(t *testing.T) {
 	for first := uint64(1); first < 2000; first += 37 {
 		seen := map[int]bool{}
