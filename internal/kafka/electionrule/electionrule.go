@@ -68,7 +68,8 @@ func With(properties []string, rule string) []string {
 // the properties set them. The claims of experiments count on the session and lag timeouts.
 func ForExperiment(properties []string, rule string) []string {
 	if rule == Lockstepd {
-		properties = withDefaults(properties, config.KeySilence+"=0", config.KeyCutOffHandOver+"=false")
+		properties = withDefaults(properties,
+			config.KeySilence+"=0", config.KeyCutOffHandOver+"=false")
 	}
 	return With(properties, rule)
 }

@@ -122,7 +122,8 @@ func (t *nodeTrial) Emit(e *event.Event) {
 		}
 	case event.FileCorrupt:
 		if e.IsSetAside {
-			t.warnings = append(t.warnings, "a partition is in two log directories; at start: "+e.Note)
+			t.warnings = append(t.warnings,
+				"a partition is in two log directories; at start: "+e.Note)
 		}
 	case event.LogDirOffline:
 		t.warnings = append(t.warnings, "the node would take a log directory offline: "+e.Note)
