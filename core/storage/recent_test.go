@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/lockstep/lockstep/core/record"
@@ -53,18 +55,37 @@ func TestUnwrittenBatchesAfterAGapAreNotOnDisk(t *testing.T) {
 	}
 }
 
-func TestATruncationIntoAGapDropsTheUnwrittenBatchesAfterIt(t *testing.T) {
-	s := describedScene(t, false)
-	l, epoch := s.log, s.log.LatestEpoch()
-	end := l.LogEndOffset()
-	l.recent.forget(0, end)
-	l.AppendAsFollower(batch(end+10, epoch, 1, 1, 1), nil, func(error) {})
-	s.must("truncate", func(done func(error)) { l.TruncateTo(end+5, done) })
-	next := batch(end+7, epoch, 1, 1, 1)
-	s.must("append", func(done func(error)) { l.AppendAsFollower(next, nil, done) })
-	s.restart()
-	all := s.content(s.log)
-	if a, b := all[len(all)-2].NextOffset(), all[len(all)-1].BaseOffset(); a != end || b != end+7 {
-		t.Errorf("the last gap is from %d to %d, want from %d to %d", a, b, end, end+7)
+// The disk has answered only some of the earlier steps, and the ring may have forgotten the rest.
+func TestTruncationsIntoGapsKeepTheBatchesBelow(t *testing.T) {
+	for seed := range uint64(1000) {
+		n, r := newNode(t, seed), rand.New(rand.NewPCG(seed, 0))
+		m := n.smallManager()
+		l, ignore := n.smallLog(m), func(error) {}
+		var want []int64
+		for range 10 {
+			if end := l.NextOffset(); end < 12 || r.IntN(2) == 0 {
+				base := end + 10*r.Int64N(2)
+				l.AppendAsFollower(batch(base, 0, 1, 1, 1), nil, ignore)
+				want = append(want, base)
+			} else {
+				at := end - 1 - r.Int64N(8)
+				l.TruncateTo(at, ignore)
+				want = slices.DeleteFunc(want, func(base int64) bool { return base >= at })
+			}
+			for range r.IntN(3) * r.IntN(20) {
+				n.world.Step()
+			}
+			l.recent.forget(r.IntN(3), l.written)
+		}
+		last := batch(l.NextOffset(), 0, 1, 1, 1)
+		n.must("append", func(done func(error)) { l.AppendAsFollower(last, nil, done) })
+		n.must("shutdown", m.Shutdown)
+		var got []int64
+		for _, b := range n.content(n.smallManager().Get(testPartition)) {
+			got = append(got, b.BaseOffset())
+		}
+		if want = append(want, last.BaseOffset()); !slices.Equal(got, want) {
+			t.Fatalf("seed %d: the log has batches at %v, want %v", seed, got, want)
+		}
 	}
 }

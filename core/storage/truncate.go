@@ -67,12 +67,17 @@ func (t *truncator) truncateEpochs(done func(error)) {
 // findCut says where the log is to be cut for offset.
 func (t *truncator) findCut(offset int64) cut {
 	l := t.log
-	if e := l.recent.batchFrom(offset, l.fetchable); e != nil {
+	e := l.recent.batchFrom(offset, l.fetchable)
+	if e != nil && e.seg.base <= offset {
 		return cut{offset: min(offset, e.base), seg: e.seg, pos: int64(e.pos)}
 	}
 	c := cut{offset: offset, seg: l.segments.floor(offset), pos: -1}
-	if c.seg != nil && c.seg.base == offset {
+	switch {
+	case c.seg == nil:
+	case c.seg.base == offset:
 		c.pos = 0
+	case e != nil || offset >= l.fetchable: // in a gap after the segment's last batch
+		c.pos = c.seg.size
 	}
 	return c
 }
@@ -80,6 +85,9 @@ func (t *truncator) findCut(offset int64) cut {
 func (t *truncator) truncate(c cut, done func(error)) {
 	l := t.log
 	l.checkpoint.queueDeferred(nil)
+	if c.seg != nil && c.pos < 0 { // the search must not reach the writes that are dropped now
+		c.seg.size = l.writtenSize(c.seg)
+	}
 	t.forgetFrom(c.offset, c.pos)
 	l.rebuilder.reindexMissed()
 	c.removed = t.dropSegments(c.offset + 1)
