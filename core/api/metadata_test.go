@@ -226,7 +226,7 @@ func TestTheLastBrokerListsItselfUntilItHasStopped(t *testing.T) {
 	n.loop.After(0, func() { n.broker.Shutdown(func(error) {}) })
 	x.until("the fence", func() bool { return n.broker.Image().Broker(1).Fenced })
 	resp := ask[*kmsg.MetadataResponse](x, metadataRequest(12))
-	if len(resp.Brokers) != 1 || resp.Brokers[0].NodeID != 1 {
-		t.Errorf("the brokers are %+v, want broker 1", resp.Brokers)
+	if len(resp.Brokers) != 1 || resp.Brokers[0].NodeID != 1 || resp.ControllerID != -1 {
+		t.Errorf("got %+v, want broker 1 and no controller", resp)
 	}
 }

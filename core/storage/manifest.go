@@ -26,7 +26,7 @@ const ManifestFile = "segment-manifest"
 
 // nextManifestFile is the name under which a log writes a manifest. A withdrawn manifest gets that
 // name too. If it is alone, a start knows that the manifest is not lost, although the
-// generationFile may require one. No start reads its content.
+// generationFile may require one. A start reads only its flag isMixed.
 const nextManifestFile = ManifestFile + ".tmp"
 
 const manifestVersion = 0

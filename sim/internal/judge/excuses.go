@@ -61,7 +61,8 @@ var excuses = [NumExcuses]WaiverRow{
 	},
 	DisksLost: {
 		Name: "disks-lost", Promise: "P1", Checkers: []ID{I1, I22, H1},
-		Text:  "disks lost on as many replicas as min.insync.replicas",
+		Text: "disks lost on as many replicas as min.insync.replicas, or on a majority of " +
+			"the voters",
 		Scope: "the offsets of the lost records",
 	},
 	Retained: {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/clientconfig"
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -126,7 +127,7 @@ func (t *tool) ping(ctx context.Context, client *kgo.Client) error {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{} // none; nil would be all
 	resp, err := req.RequestWith(ctx, client)
-	if err == nil && len(resp.Brokers) == 0 {
+	if err == nil && seam.HasNoActiveBroker(resp) {
 		return errNoBroker
 	}
 	return err

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -23,6 +24,7 @@ func (s *survey) readMetadata(via *connection) error {
 	for _, b := range resp.Brokers {
 		s.Brokers = append(s.Brokers, &Broker{
 			ID: b.NodeID, Rack: textOf(b.Rack), Address: addressOf(b.Host, b.Port),
+			isFenced: seam.HasNoActiveBroker(resp),
 		})
 	}
 	for _, t := range resp.Topics {
