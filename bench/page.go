@@ -41,7 +41,7 @@ var (
 const figuresPage, readme = "docs/figures.md", "README.md"
 
 // The generated parts that are no section.
-const runPart, headlinePart = "run", "headline"
+const runPart, compilersPart, headlinePart = "run", "compilers", "headline"
 
 // parts is the generated parts of each file, by the names in their markers.
 func (f figures) parts() map[string]map[string]string {
@@ -49,22 +49,57 @@ func (f figures) parts() map[string]map[string]string {
 	for _, row := range allRows() {
 		s := row.section
 		if tables[s] == nil {
-			tables[s] = table{append(new(report).figureTable(nil, s.servers)[0], "Build")}
+			tables[s] = new(report).figureTable(nil, s.servers)
 		}
-		tables[s] = append(tables[s], f.Rows[row.Name]...)
+		for _, line := range f.Rows[row.Name] {
+			if line[1] != compilers.name {
+				tables[s] = append(tables[s], line[:len(line)-1])
+			}
+		}
 	}
 	tables[&simulatorSection][0][2] = "lockstep"
-	parts := map[string]string{runPart: ""}
+	parts := map[string]string{runPart: f.builds(), compilersPart: f.busyCompilers()}
 	for s, t := range tables {
 		parts[s.name] = t.markdown()
-	}
-	for _, origin := range f.Origins {
-		parts[runPart] += "- " + origin + "\n"
 	}
 	return map[string]map[string]string{
 		figuresPage: parts,
 		readme:      {headlinePart: f.headline().markdown()},
 	}
+}
+
+// builds says how each build was measured. With several, it names the rows of all but the first.
+func (f figures) builds() (text string) {
+	var listed []string
+	for _, origin := range f.Origins {
+		build, _, _ := strings.Cut(origin, ": ")
+		var rows []string
+		for _, row := range allRows() {
+			if len(listed) > 0 && !slices.Contains(listed, build) && buildIn(f.Rows[row.Name]) == build {
+				rows = append(rows, row.Name)
+			}
+		}
+		if listed = append(listed, build); rows != nil {
+			origin += " Its rows: " + strings.Join(rows, "; ") + "."
+		}
+		text += "- " + origin + "\n"
+	}
+	return text
+}
+
+// busyCompilers lists the rows in which Kafka was not warm.
+func (f figures) busyCompilers() string {
+	t := table{{"Row", "Kafka's JIT compilers"}}
+	for _, row := range allRows() {
+		lines := f.Rows[row.Name]
+		if i := slices.IndexFunc(lines, showsBusyCompilers); i >= 0 {
+			t = append(t, []string{row.Name, lines[i][3]})
+		}
+	}
+	if len(t) == 1 {
+		return "That was so in no row.\n"
+	}
+	return t.markdown()
 }
 
 // headlines are the lines of the README's table.
@@ -85,7 +120,8 @@ var headlines = []struct {
 
 // headline is the README's table.
 func (f figures) headline() table {
-	t := table{{"", lockstepd, title(kafka), "Build"}}
+	t := table{{"", lockstepd, title(kafka)}}
+	var builds []string
 	for _, h := range headlines {
 		lines := f.Rows[h.row]
 		line := lines[slices.IndexFunc(lines, func(l []string) bool { return l[1] == h.figure.name })]
@@ -93,8 +129,12 @@ func (f figures) headline() table {
 		if slices.ContainsFunc(lines, showsBusyCompilers) {
 			peer += ", still compiling"
 		}
-		t = append(t, []string{h.text, cmp.Or(line[2], notMeasured), peer, buildIn(lines)})
+		t = append(t, []string{h.text, cmp.Or(line[2], notMeasured), peer})
+		if !slices.Contains(builds, buildIn(lines)) {
+			builds = append(builds, buildIn(lines))
+		}
 	}
+	t[0][0] = "Measured on " + strings.Join(builds, ", ")
 	return t
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -49,13 +50,14 @@ func TestRunReplacesOnlyTheRowsThatAllTheirServersRan(t *testing.T) {
 		{Row: restartRow, Server: lockstepd, StartSeconds: 1, Build: "a"},
 	}
 	want := []string{
-		"| Startup | 200 s (100–300) | 400 s | b |",
-		"| Idle memory | 7.0 MB | 7.0 MB | b |",
-		"| startup | until ready | 200 s (100–300) | 400 s | 0.50 × | b |",
-		"| | resident memory | 7.0 MB | 7.0 MB | 1.00 × | |",
-		"- b: `make bench BENCH=\"--before FILE --rows 'a b'\"` on here; go; Apache Kafka 9.",
+		"| Startup | 200 s (100–300) | 400 s |",
+		"| Idle memory | 7.0 MB | 7.0 MB |",
+		"| startup | until ready | 200 s (100–300) | 400 s | 0.50 × |",
+		"| | resident memory | 7.0 MB | 7.0 MB | 1.00 × |",
+		"- b: `make bench BENCH=\"--before FILE --rows 'a b'\"` on here; go; Apache Kafka 9. Its rows: startup.",
 	}
-	if got := changedLines(t, r); !slices.Equal(got, want) {
+	got := changedLines(t, r)
+	if !regexp.MustCompile(`^\| Measured on .*\bb\b`).MatchString(got[0]) || !slices.Equal(got[1:], want) {
 		t.Errorf("the new lines are\n%s", strings.Join(got, "\n"))
 	}
 }
