@@ -94,14 +94,14 @@ func readReplays(o output) result {
 
 // readScore counts the survivors. They do not fail the step, although they set the exit code to 1.
 // A mutant that could not run is left out, and named.
-func readScore(bugs string) func(output) result {
+func readScore(name string) func(output) result {
 	return func(o output) result {
 		h, ok := parseHunts(o)
 		exit, _ := errors.AsType[*exec.ExitError](o.err)
 		if !ok || o.err != nil && (exit == nil || exit.ExitCode() != 1) {
 			return noResult(o)
 		}
-		r, s := h.dirtySeeds(), &score{Bugs: bugs, FoundBy: map[string]int{}}
+		r, s := h.dirtySeeds(), &score{Name: name, FoundBy: map[string]int{}}
 		var seeds []int
 		var errs string
 		for _, m := range h.Reports {

@@ -19,12 +19,12 @@ import (
 )
 
 type options struct {
-	only, skip            []string // patterns of steps' names
-	scores                []string // their names
-	why                   string
-	isNew, replay, isList bool
-	work                  string
-	isCI                  bool
+	only, skip                   []string // patterns of steps' names
+	scores                       []string // their names
+	why                          string
+	isNew, replay, again, isList bool
+	work                         string
+	isCI                         bool
 }
 
 func main() {
@@ -38,6 +38,8 @@ func main() {
 	pflag.StringVar(&o.why, "why", "", "the `reason` of --skip, for the record")
 	pflag.BoolVar(&o.replay, "replay", false,
 		"run the failed cases on HEAD, and record that result next to the first one")
+	pflag.BoolVar(&o.again, "again", false,
+		"run the seeds and the enumerations again on HEAD, after a change of the core")
 	pflag.StringSliceVar(&o.scores, "score", nil,
 		"only measure these `scores` on HEAD, and add them to the record: blind, mechanical")
 	pflag.StringVar(&o.work, "work", filepath.Join(cache, "lockstep-evidence"),

@@ -1,87 +1,124 @@
 package main
 
 import (
+	"cmp"
 	_ "embed"
 	"fmt"
 	"slices"
 	"strings"
 )
 
-// pageText is docs/evidence.md, with the words RESULTS and SCORES in the place of the record.
+// pageText is docs/evidence.md, with words in capitals in the place of the record.
 //
 //go:embed page.txt
 var pageText string
 
+// question is a heading of the page.
+type question int
+
+const (
+	durability question = iota
+	availability
+	clients
+	checks
+)
+
 // plain keeps a command's output from becoming Markdown.
 var plain = strings.NewReplacer("|", `\|`, "<", "&lt;", "\n", " ", "*", `\*`, "_", `\_`, "[", `\[`)
 
-func (r *record) page() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n%s\n\n| Step | Result | Minutes | Machine |\n|---|---|---|---|\n",
-		r.summary(), r.seeds())
-	var machines []string
+func (r *record) page(plan []step) string {
+	findings := r.findings()
+	return strings.NewReplacer(
+		"VERSION", r.Version, "SUMMARY", r.unfinished()+sumUp(findings), "BUILDS", r.builds(),
+		"DURABILITY\n", r.table(plan, durability), "AVAILABILITY\n", r.table(plan, availability),
+		"CLIENTS\n", r.table(plan, clients), "CHECKS\n", r.table(plan, checks),
+		"SCORES\n", r.scoreTable(), "FINDINGS\n", findingTable(findings),
+	).Replace(pageText)
+}
+
+// unfinished warns of steps without a result.
+func (r *record) unfinished() string {
+	if n := r.count(pending); n > 0 {
+		return fmt.Sprintf("**%d of the %d steps have not run yet.** ", n, len(r.Steps))
+	}
+	return ""
+}
+
+// table has a row for each title of a question's steps.
+func (r *record) table(plan []step, q question) string {
+	var rows []step
+	results := map[string][]*result{}
 	for _, e := range r.Steps {
-		minutes, number := "–", "–"
-		if e.Seconds > 0 {
-			minutes = fmt.Sprint((e.Seconds + 59) / 60)
+		i := slices.IndexFunc(plan, func(s step) bool { return s.name == e.Name })
+		s := step{title: e.Name, command: e.Command} // a step that the plan has lost
+		if i >= 0 {
+			s = plan[i]
 		}
-		if e.Hardware != "" {
-			if !slices.Contains(machines, e.Hardware) {
-				machines = append(machines, e.Hardware)
+		if s.title = cmp.Or(s.title, s.name); s.question != q {
+			continue
+		}
+		if results[s.title] == nil {
+			rows = append(rows, s)
+		}
+		results[s.title] = append(results[s.title], e.counted())
+	}
+	text := "| Check | Result | Command |\n|---|---|---|\n"
+	for _, s := range rows {
+		text += fmt.Sprintf("| %s | %s | `%s` |\n",
+			s.title, plain.Replace(cell(results[s.title])), cmp.Or(s.example, s.command))
+	}
+	return text
+}
+
+// cell describes the results of one row. Several are parts of the seeds.
+func cell(results []*result) string {
+	var sum seedCounts
+	var others []string
+	for _, r := range results {
+		switch {
+		case r.Seeds != nil:
+			sum = seedCounts{
+				sum.Passed + r.Seeds.Passed, sum.Failed + r.Seeds.Failed,
+				sum.Inconclusive + r.Seeds.Inconclusive,
 			}
-			number = fmt.Sprint(slices.Index(machines, e.Hardware) + 1)
+		case r.Summary != "" && (r.Outcome.isSettled() || len(r.Failures) > 0) && r.Skips == nil:
+			others = append(others, r.Summary)
+		default:
+			others = append(others, r.describe())
 		}
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", e.Name, plain.Replace(e.describe()), minutes, number)
 	}
-	for i, machine := range machines {
-		fmt.Fprintf(&b, "\nMachine %d has %s.\n", i+1, machine)
+	if others = slices.Compact(others); sum == (seedCounts{}) {
+		return strings.Join(others, "; ")
 	}
+	return strings.Join(append([]string{sum.String()}, others...), "; others ")
+}
+
+// builds says which steps ran on which build and machine.
+func (r *record) builds() string {
+	var builds, machines []string
+	steps := map[string][]string{}
 	for _, e := range r.Steps {
-		for _, f := range e.counted().Failures {
-			fmt.Fprintf(&b, "\n- %s, %s: %s\n", e.Name, f.Case, plain.Replace(f.Reason))
+		counted := e.counted()
+		if counted.Build == "" {
+			continue
+		}
+		if steps[counted.Build] == nil {
+			builds = append(builds, counted.Build)
+		}
+		steps[counted.Build] = append(steps[counted.Build], strings.TrimRight(e.Name, "-0123456789"))
+		if !slices.Contains(machines, counted.Hardware) {
+			machines = append(machines, counted.Hardware)
 		}
 	}
-	if len(r.Earlier) > 0 {
-		fmt.Fprintf(&b, "\nThe record has replaced these:\n\n- %s\n", strings.Join(r.Earlier, "\n- "))
+	if len(builds) == 0 {
+		return "No check has run yet."
 	}
-	return strings.NewReplacer("RESULTS\n", b.String(), "SCORES\n", r.scoreTable()).Replace(pageText)
-}
-
-// seeds sums up the default seeds.
-func (r *record) seeds() string {
-	var seeds, failures int
-	for _, e := range r.Steps {
-		if e := e.counted(); e.Seeds > 0 {
-			seeds, failures = seeds+e.Seeds, failures+len(e.Failures)
-		}
+	// The build with the most kinds of step needs no list.
+	kinds := func(build string) []string { return slices.Compact(slices.Clone(steps[build])) }
+	slices.SortStableFunc(builds, func(a, b string) int { return len(kinds(b)) - len(kinds(a)) })
+	text := fmt.Sprintf("The results are of build %s, on %s.", builds[0], strings.Join(machines, ", or "))
+	for _, build := range builds[1:] {
+		text += fmt.Sprintf(" These steps are of build %s: %s.", build, strings.Join(kinds(build), ", "))
 	}
-	return fmt.Sprintf("%s of %s default seeds have run, and %d failed.",
-		thousands(seeds), thousands(seedParts*seedsPerPart), failures)
-}
-
-// counted is the first result, or the replay of a step that had failed as a whole.
-func (e *entry) counted() *result {
-	if len(e.Failures) == 0 && e.Replay != nil {
-		return e.Replay
-	}
-	return &e.result
-}
-
-func (r *result) describe() string {
-	var parts []string
-	if r.Summary != "" {
-		parts = append(parts, r.Summary)
-	}
-	for _, s := range r.Skips {
-		parts = append(parts, fmt.Sprintf("%s did not run (%s)", s.Part, s.Reason))
-	}
-	return strings.TrimSuffix(string(r.Outcome)+": "+strings.Join(parts, "; "), ": ")
-}
-
-func (e *entry) describe() string {
-	if e.Replay == nil {
-		return e.result.describe()
-	}
-	return fmt.Sprintf("%s. The replay on %s %s",
-		e.result.describe(), e.Replay.Build, e.Replay.describe())
+	return text
 }

@@ -15,17 +15,16 @@ func TestPageMatchesItsRecord(t *testing.T) {
 	if err := recorded.Read(recordFile, &r); err != nil {
 		t.Fatal(err)
 	}
-	if err := recorded.CheckPage(pageFile, r.page(), *update); err != nil {
+	if err := recorded.CheckPage(pageFile, r.page(fullPlan(r.Commit)), *update); err != nil {
 		t.Error(err)
 	}
 }
 
-func TestOnlyFailuresOfDefaultSeedsAreSummedUp(t *testing.T) {
-	r := newRecord("a", fullPlan("a"))
-	for i, e := range r.Steps {
-		if e.Failures = make([]failure, 1); i < seedParts {
-			e.Seeds = seedsPerPart
-		}
+func TestThePartsOfTheSeedsShareARow(t *testing.T) {
+	plan := fullPlan("a")
+	r := newRecord("a", plan)
+	for _, e := range r.Steps[:seedParts-1] {
+		e.Seeds = &seedCounts{Passed: 1000, Failed: 1}
 	}
-	expect(t, r.seeds(), nil, nil, "and 10 failed.")
+	expect(t, r.page(plan), nil, nil, "| 9,000 passed, 9 failed, 0 inconclusive; others not run yet |")
 }

@@ -63,8 +63,8 @@ func TestTheCommitSelectsTheSampleOfMutants(t *testing.T) {
 	}
 }
 
-// A step counts with its recorded time, or with an estimate until it has one. The sample's estimate
-// assumes that default seeds miss each mutant.
+// A step counts with its recorded time. Until the sample has one, it counts as if default seeds
+// missed each mutant.
 func TestThePlanFitsInFiveHours(t *testing.T) {
 	t.Chdir("../../..")
 	var r record
@@ -72,15 +72,16 @@ func TestThePlanFitsInFiveHours(t *testing.T) {
 		t.Fatal(err)
 	}
 	const cores = 2
-	seconds := map[string]int{"outages": 15 * 60, "mutants-replay": 5 * 60,
-		"mutants-sample": sampledMutants * sampleMinutes * 60 / cores}
+	seconds := map[string]int{"mutants-sample": sampledMutants * sampleMinutes * 60 / cores}
 	for _, e := range r.Steps {
-		seconds[e.Name] = max(e.Seconds, 1)
+		if e.Outcome != pending {
+			seconds[e.Name] = e.Seconds
+		}
 	}
 	var total time.Duration
 	for _, s := range fullPlan(r.Commit) {
-		if seconds[s.name] == 0 {
-			t.Errorf("the step %s is not on record: give it an estimate", s.name)
+		if !slices.ContainsFunc(r.Steps, func(e *entry) bool { return e.Name == s.name }) {
+			t.Errorf("the step %s is not on record", s.name)
 		}
 		total += time.Duration(seconds[s.name]) * time.Second
 	}

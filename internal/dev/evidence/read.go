@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -60,6 +59,14 @@ func noResult(o output) result {
 
 func thousands(n int) string { return words.Thousands(uint64(n)) }
 
+// seedCounts are the verdicts of some seeds.
+type seedCounts struct{ Passed, Failed, Inconclusive int }
+
+func (c seedCounts) String() string {
+	return fmt.Sprintf("%s passed, %d failed, %s inconclusive",
+		thousands(c.Passed), c.Failed, thousands(c.Inconclusive))
+}
+
 func readSeeds(o output) result {
 	var s struct {
 		Seeds, Passed, Inconclusive int
@@ -71,40 +78,10 @@ func readSeeds(o output) result {
 	if json.Unmarshal([]byte(o.stdout), &s) != nil || s.Seeds == 0 {
 		return noResult(o)
 	}
-	r := result{Outcome: readLog(o).Outcome, Seeds: s.Seeds}
-	r.Summary = fmt.Sprintf("%s passed, %d failed, %s inconclusive",
-		thousands(s.Passed), len(s.Failures), thousands(s.Inconclusive))
+	r := result{Outcome: readLog(o).Outcome, Seeds: &seedCounts{s.Passed, len(s.Failures), s.Inconclusive}}
+	r.Summary = r.Seeds.String()
 	for _, f := range s.Failures {
 		r.Failures = append(r.Failures, failure{fmt.Sprint(f.Seed), f.Reason})
-	}
-	return r
-}
-
-// readSafeSeeds keeps the seeds out of the count of default ones.
-func readSafeSeeds(o output) result {
-	r := readSeeds(o)
-	r.Seeds = 0
-	return r
-}
-
-var (
-	failedRow    = regexp.MustCompile(`(?m)^\[\d+/\d+ [\d:]+\] (.+?): (\w+): FAILED: (.*)`)
-	completeRows = regexp.MustCompile(`(?ms)^(\d+) of (\d+) rows are complete.*^Wrote `)
-)
-
-// readBench lists the rows that failed, if all others are complete and on the page.
-func readBench(o output) result {
-	whole, counts := readLog(o), completeRows.FindStringSubmatch(o.stdout)
-	if whole.Outcome != failed || len(o.skips) > 0 || counts == nil {
-		return whole
-	}
-	r := whole
-	for _, m := range failedRow.FindAllStringSubmatch(o.stdout, -1) {
-		r.addFailure(m[1], m[2]+": "+m[3])
-		r.Summary = fmt.Sprintf("all rows but %d were measured", len(r.Failures))
-	}
-	if complete, _ := strconv.Atoi(counts[1]); strconv.Itoa(complete+len(r.Failures)) != counts[2] {
-		return whole
 	}
 	return r
 }

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"errors"
 	"os/exec"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -52,21 +50,6 @@ func TestAnInterruptedScoreDoesNotCount(t *testing.T) {
 	o.err = exec.Command("sh", "-c", "exit 130").Run()
 	if got := readScore("")(o); got.Outcome != failed || got.Score != nil {
 		t.Errorf("%+v", got)
-	}
-}
-
-func TestAFailedRowIsReplayedAloneOnlyIfTheOthersRan(t *testing.T) {
-	o := output{err: errors.New("exit status 2")}
-	o.stdout = "[2/40 19:39] writes, 3 nodes: kafka: FAILED: deleting: no\n" +
-		"[2/40 19:50] writes, 3 nodes: lockstepd: FAILED: late\n" +
-		"1 of 40 rows are complete\nWrote the page\n"
-	if got := readBench(o); got.Outcome != failed || got.Failures != nil {
-		t.Errorf("a run that broke off: %+v", got)
-	}
-	o.stdout = strings.Replace(o.stdout, "1 of 40", "39 of 40", 1)
-	want := []failure{{"writes, 3 nodes", "kafka: deleting: no"}}
-	if got := readBench(o); got.Outcome != failed || !slices.Equal(got.Failures, want) {
-		t.Errorf("a whole run: %+v", got)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lockstep/lockstep/internal/base/release"
 	"github.com/lockstep/lockstep/internal/testkit/recorded"
 	"github.com/lockstep/lockstep/internal/testkit/skips"
 )
@@ -13,25 +14,31 @@ import (
 // The files that a run writes, below the repository's root.
 const recordFile, pageFile = "docs/records/evidence.json", "docs/evidence.md"
 
-// record is the evidence of one commit.
+// record is the evidence of one version.
 type record struct {
-	Commit string
-	Steps  []*entry
-	// Earlier sums up each record that this one has replaced, so that a new count hides no failure.
-	Earlier []string `json:",omitempty"`
-	// Scores has those of the records that this one has replaced.
+	Version string
+	Commit  string
+	Steps   []*entry
+	// Scores has the newest of each name. A new record keeps them.
 	Scores []score `json:",omitempty"`
-	// NewScores has those that --score has added since this record began.
-	NewScores []score `json:",omitempty"`
 }
 
 // entry is a step in the record.
 type entry struct {
-	Name    string
-	Command string
+	Name string
+	attempt
+	// Before has the attempts on earlier commits, which --again has replaced.
+	Before []attempt `json:",omitempty"`
+}
+
+// attempt is a step on one commit.
+type attempt struct {
+	Commit, Command string
 	result
 	// Replay is the last run of the failed cases. It never replaces the first result.
 	Replay *result `json:",omitempty"`
+	// Labels explain the failures, by case; "" is the step as a whole. Their reader adds them.
+	Labels map[string]label `json:",omitempty"`
 }
 
 type outcome string
@@ -46,13 +53,14 @@ const (
 
 type result struct {
 	Outcome outcome
-	Summary string `json:",omitempty"`
-	// Seeds counts the default seeds that the step ran.
-	Seeds int `json:",omitempty"`
+	Summary string      `json:",omitempty"`
+	Seeds   *seedCounts `json:",omitempty"`
 	// Failures is empty if the step failed as a whole.
-	Failures []failure    `json:",omitempty"`
-	Skips    []skips.Skip `json:",omitempty"`
-	Score    *score       `json:",omitempty"`
+	Failures []failure `json:",omitempty"`
+	// Missed are the mutants that a replay was cut off at.
+	Missed []string     `json:",omitempty"`
+	Skips  []skips.Skip `json:",omitempty"`
+	Score  *score       `json:",omitempty"`
 
 	// Seconds is the elapsed time, with that of interrupted attempts in the same directory.
 	Seconds  int    `json:",omitempty"`
@@ -61,27 +69,41 @@ type result struct {
 	Date     string `json:",omitempty"`
 }
 
-// failure is a seed, a mutant or a benchmark's row that can be run again on its own.
+// failure is a seed or a mutant that can be run again on its own.
 type failure struct{ Case, Reason string }
 
 func newRecord(commit string, steps []step) *record {
-	r := &record{Commit: commit}
+	r := &record{Version: release.Number, Commit: commit}
 	for _, s := range steps {
-		r.Steps = append(r.Steps, &entry{s.name, s.command, result{Outcome: pending}, nil})
+		r.Steps = append(r.Steps, &entry{Name: s.name, attempt: newAttempt(commit, s)})
 	}
 	return r
 }
 
-// history returns the summaries that the next record keeps, the newest first.
-func (r *record) history() []string {
-	if r.count(pending) == len(r.Steps) {
-		return r.Earlier
+func newAttempt(commit string, s step) attempt {
+	return attempt{Commit: commit, Command: s.command, result: result{Outcome: pending}}
+}
+
+// repeatOn makes the steps that check the core run again on a later commit, with its seeds.
+func (r *record) repeatOn(commit string, steps []step) error {
+	for _, e := range r.Steps {
+		i := slices.IndexFunc(steps, func(s step) bool { return s.name == e.Name })
+		if i < 0 || !steps[i].checksCore || e.Commit == commit {
+			continue
+		}
+		if e.isOpen() {
+			return fmt.Errorf("the step %s has a failure: mend it and run --replay first", e.Name)
+		}
+		if e.Outcome != pending {
+			e.Before = append(e.Before, e.attempt)
+		}
+		e.attempt = newAttempt(commit, steps[i])
 	}
-	return append([]string{r.summary() + " " + r.seeds()}, r.Earlier...)
+	return nil
 }
 
 // isOpen reports whether the step has failed or was replayed, and its last replay has not passed.
-func (e *entry) isOpen() bool {
+func (e *attempt) isOpen() bool {
 	if e.Replay != nil {
 		return !e.Replay.Outcome.isSettled()
 	}
@@ -90,6 +112,33 @@ func (e *entry) isOpen() bool {
 
 // isSettled reports whether the outcome needs no further run.
 func (o outcome) isSettled() bool { return o == passed || o == cutOff }
+
+// counted is the first result, or the replay of a step that had failed as a whole.
+func (e *attempt) counted() *result {
+	if len(e.Failures) == 0 && e.Replay != nil {
+		return e.Replay
+	}
+	return &e.result
+}
+
+func (r *result) describe() string {
+	var parts []string
+	if r.Summary != "" {
+		parts = append(parts, r.Summary)
+	}
+	for _, s := range r.Skips {
+		parts = append(parts, fmt.Sprintf("%s did not run (%s)", s.Part, s.Reason))
+	}
+	return strings.TrimSuffix(string(r.Outcome)+": "+strings.Join(parts, "; "), ": ")
+}
+
+func (e *attempt) describe() string {
+	if e.Replay == nil {
+		return e.result.describe()
+	}
+	return fmt.Sprintf("%s. The replay on %s %s",
+		e.result.describe(), e.Replay.Build, e.Replay.describe())
+}
 
 func (r *record) isFinished() bool {
 	return r.count(pending) == 0 && !slices.ContainsFunc(r.Steps, (*entry).isOpen)
@@ -114,7 +163,7 @@ func (r *record) summary() string {
 }
 
 // store saves one step, and keeps what other calls have saved meanwhile.
-func (r *record) store(step int) error {
+func (r *record) store(index int, plan []step) error {
 	var saved record
 	if err := recorded.Read(recordFile, &saved); err != nil {
 		return err
@@ -122,14 +171,14 @@ func (r *record) store(step int) error {
 	if saved.Commit != r.Commit || len(saved.Steps) != len(r.Steps) {
 		return fmt.Errorf("%s now has another record, of build %.8s", recordFile, saved.Commit)
 	}
-	saved.Steps[step] = r.Steps[step]
+	saved.Steps[index] = r.Steps[index]
 	*r = saved
-	return r.save()
+	return r.save(plan)
 }
 
-func (r *record) save() error {
+func (r *record) save(plan []step) error {
 	if err := recorded.Write(recordFile, r); err != nil {
 		return err
 	}
-	return os.WriteFile(pageFile, []byte(r.page()), 0o644)
+	return os.WriteFile(pageFile, []byte(r.page(plan)), 0o644)
 }

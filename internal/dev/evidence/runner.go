@@ -28,7 +28,7 @@ type runner struct {
 	out       io.Writer
 
 	record     *record
-	clone      *clone // nil until a step needs it
+	clone      *clone // of the last step; nil before the first
 	hasSkipped bool   // a step could not run whole
 }
 
@@ -41,6 +41,11 @@ func (r *runner) run(ctx context.Context) error {
 	}
 	if err := r.checkOptions(); err != nil {
 		return err
+	}
+	if r.again {
+		if err := r.repeatOnHead(); err != nil {
+			return err
+		}
 	}
 	if !r.isList {
 		if err := r.runSteps(ctx); err != nil {
@@ -69,7 +74,7 @@ func (r *runner) open() error {
 	}
 	err = recorded.Read(recordFile, &r.record)
 	if !r.isNew && !errors.Is(err, fs.ErrNotExist) {
-		isNamed := r.replay || r.isList || r.only != nil
+		isNamed := r.replay || r.again || r.isList || r.only != nil
 		if err != nil || isNamed || r.record.Commit == head || !r.record.isFinished() {
 			return err
 		}
@@ -77,9 +82,17 @@ func (r *runner) open() error {
 	last := r.record
 	r.record = newRecord(head, r.plan(head))
 	if last != nil {
-		r.record.Earlier, r.record.Scores = last.history(), last.scores()
+		r.record.Scores = last.Scores
 	}
 	return nil
+}
+
+func (r *runner) repeatOnHead() error {
+	head, err := git("rev-parse", "HEAD")
+	if err != nil {
+		return err
+	}
+	return r.record.repeatOn(head, r.plan(head))
 }
 
 func (r *runner) checkOptions() error {
@@ -91,8 +104,8 @@ func (r *runner) checkOptions() error {
 	if (r.skip == nil) != (r.why == "") {
 		return errors.New("--skip and --why need each other: the record gives the reason of a skip")
 	}
-	if r.isNew && r.replay {
-		return errors.New("--new would discard the failures that --replay needs")
+	if r.isNew && (r.replay || r.again) {
+		return errors.New("--new would discard the results that --replay and --again need")
 	}
 	return nil
 }
@@ -119,7 +132,7 @@ func (r *runner) runSteps(ctx context.Context) error {
 			e.result = result{Outcome: skipped, Summary: r.why}
 		}
 	}
-	if err := r.record.save(); err != nil {
+	if err := r.record.save(r.plan(r.record.Commit)); err != nil {
 		return err
 	}
 	for i := range r.record.Steps {
@@ -127,11 +140,11 @@ func (r *runner) runSteps(ctx context.Context) error {
 		if !r.wants(e) {
 			continue
 		}
-		if err := r.openClone(ctx); err != nil {
+		if err := r.openClone(ctx, e.Commit); err != nil {
 			return err
 		}
 		fmt.Fprintf(r.out, "step %d of %d: %s\n", i+1, len(r.record.Steps), e.Name)
-		if err := errors.Join(r.runStep(ctx, e), r.record.store(i)); err != nil {
+		if err := errors.Join(r.runStep(ctx, e), r.record.store(i, r.plan(e.Commit))); err != nil {
 			return err
 		}
 		fmt.Fprintf(r.out, "%s: %s\n", e.Name, e.describe())
@@ -140,11 +153,10 @@ func (r *runner) runSteps(ctx context.Context) error {
 	return nil
 }
 
-func (r *runner) openClone(ctx context.Context) (err error) {
-	if r.clone != nil {
+func (r *runner) openClone(ctx context.Context, commit string) (err error) {
+	if r.clone != nil && (r.replay || r.clone.commit == commit) {
 		return nil
 	}
-	commit := r.record.Commit
 	if r.replay {
 		commit = "HEAD"
 	}
@@ -154,17 +166,12 @@ func (r *runner) openClone(ctx context.Context) (err error) {
 
 // runStep records a result. It returns an error only if the whole run must end.
 func (r *runner) runStep(ctx context.Context, e *entry) error {
-	steps := r.plan(r.record.Commit)
+	steps := r.plan(e.Commit)
 	i := slices.IndexFunc(steps, func(s step) bool { return s.name == e.Name })
 	if i < 0 {
 		return fmt.Errorf("the record's step %s no longer exists: use --skip or --new", e.Name)
 	}
 	s := steps[i]
-	if s.needsIdle {
-		if err := awaitIdle(ctx, r.out); err != nil {
-			return err
-		}
-	}
 	measured, err := r.measure(ctx, s, e)
 	if err != nil {
 		return err
@@ -191,7 +198,6 @@ func (r *runner) measure(ctx context.Context, s step, e *entry) (result, error) 
 		return r.measureCommand(ctx, s.name, e.Command, s.read)
 	}
 	all, passes := result{Outcome: passed}, 0
-	var misses []string
 	for _, f := range e.Failures {
 		replay := s.replayOf(f.Case)
 		one, err := r.measureCommand(ctx, s.name+"-"+f.Case, replay.command, replay.read)
@@ -203,7 +209,7 @@ func (r *runner) measure(ctx context.Context, s step, e *entry) (result, error) 
 		case passed:
 			passes++
 		case cutOff:
-			all.Outcome, misses = cutOff, append(misses, f.Case)
+			all.Outcome, all.Missed = cutOff, append(all.Missed, f.Case)
 		default:
 			all.addFailure(f.Case, one.describe())
 		}
@@ -212,8 +218,8 @@ func (r *runner) measure(ctx context.Context, s step, e *entry) (result, error) 
 		all.Outcome = failed
 	}
 	all.Summary = fmt.Sprintf("%d of %d cases pass", passes, len(e.Failures))
-	if len(misses) > 0 {
-		all.Summary += "; not found: " + strings.Join(misses, " ")
+	if len(all.Missed) > 0 {
+		all.Summary += "; not found: " + strings.Join(all.Missed, " ")
 	}
 	return all, nil
 }

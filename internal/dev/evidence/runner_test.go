@@ -29,7 +29,8 @@ func commit(t *testing.T, version string) {
 		"git -c user.name=a -c user.email=a@example.com -c commit.gpgsign=false commit -qm a")
 }
 
-// inRepository returns a function that runs the steps in a new repository, and gives their results.
+// inRepository returns a function that runs the steps in a new repository, and gives the page
+// and the output.
 func inRepository(t *testing.T, steps ...step) func(context.Context, options) (string, error) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip(err)
@@ -40,10 +41,11 @@ func inRepository(t *testing.T, steps ...step) func(context.Context, options) (s
 	commit(t, "old")
 	return func(ctx context.Context, o options) (string, error) {
 		o.work = t.TempDir() // as on another machine
-		r := runner{options: o, plan: func(string) []step { return steps }, out: io.Discard}
+		var out strings.Builder
+		r := runner{options: o, plan: func(string) []step { return steps }, out: &out}
 		err := r.run(ctx)
 		page, _ := os.ReadFile(pageFile)
-		return string(page), err
+		return string(page) + out.String(), err
 	}
 }
 
@@ -74,12 +76,12 @@ func TestAnInterruptedRunContinuesOnItsCommit(t *testing.T) {
 		}
 	}()
 	page, err := run(ctx, options{})
-	expect(t, page, err, context.Canceled, "| a | passed: x |", "| b | not run yet |")
+	expect(t, page, err, context.Canceled, "| a | x |", "| b | not run yet |")
 	commit(t, "new")
 	page, err = run(t.Context(), options{})
-	expect(t, page, err, nil, "| a | passed: x |", "| b | passed: old |")
+	expect(t, page, err, nil, "| a | x |", "| b | old |")
 	page, err = run(t.Context(), options{})
-	expect(t, page, err, nil, "| a | passed: xx |", "| b | passed: new |")
+	expect(t, page, err, nil, "| a | xx |", "| b | new |")
 }
 
 func TestAFailureStaysOnRecordNextToItsReplay(t *testing.T) {
@@ -89,7 +91,8 @@ func TestAFailureStaysOnRecordNextToItsReplay(t *testing.T) {
 			command: `echo '{"seeds":9,"passed":8,"failures":[{"seed":7,"reason":"a|b"}]}'; false`,
 			again:   `echo '{"seeds":1}'; test %s = 7 && grep -q new version`})
 	page, err := run(t.Context(), options{})
-	expect(t, page, err, errFailed, "0 passed, 2 failed", `- seeds-1, 7: a\|b`)
+	expect(t, page, err, errFailed, "0 passed, 2 failed", "Not examined yet: 2, **of which 2 still open**",
+		`| seeds-1, 7 | not examined | a\|b | **open** |`)
 	page, err = run(t.Context(), options{replay: true})
 	expect(t, page, err, errFailed, "failed: 0 of 1 cases pass")
 	commit(t, "new")
@@ -97,42 +100,37 @@ func TestAFailureStaysOnRecordNextToItsReplay(t *testing.T) {
 	expect(t, page, err, errFailed, "0 passed, 2 failed")
 	page, err = run(t.Context(), options{replay: true})
 	expect(t, page, err, nil, "0 passed, 2 failed", "passed: 1 of 1 cases pass",
-		"| whole | failed: exit status 1. The replay on "+shell(t, "git rev-parse HEAD")[:8]+" passed")
-}
-
-func TestANewRecordKeepsTheEarlierCounts(t *testing.T) {
-	run := inRepository(t, step{name: "seeds-1", read: readSeeds, command: `grep -q old version ||
-		exec echo '{"seeds":9}'; echo '{"seeds":9,"failures":[{"seed":7}]}'; false`})
-	const count = "9 of 50,000 default seeds have run, and 1 failed."
-	page, err := run(t.Context(), options{})
-	expect(t, page, err, errFailed, count)
-	first := "- Build " + shell(t, "git rev-parse HEAD")[:8]
-	for _, version := range []string{"second", "third"} {
-		commit(t, version)
-		page, err = run(t.Context(), options{isNew: true})
-		expect(t, page, err, nil, "| seeds-1 | passed", first, count)
-	}
-}
-
-func TestAScoreWaitsForItsLabelsAndOutlastsItsRecord(t *testing.T) {
-	run := inRepository(t, step{name: "blind", read: readScore("blind"), command: `echo '{"mutants":5,
-		"reports":[{"id":"A","seeds":1200},{"id":"B","seeds":9},
-		{"found":true,"foundBy":"seeds"},{"found":true,"foundBy":"assertion"},
-		{"id":"E","error":"no build"}]}'; false`})
-	row := "| blind | " + shell(t, "git rev-parse HEAD")[:8] +
-		" | 2 of 4 | seeds 1, assertions 1, unit tests 0 | "
-	page, err := run(t.Context(), options{})
-	expect(t, page, err, nil, "| blind | passed: 2 of 4 found; E did not run: no build",
-		row+"not labelled yet | 1,200 |")
+		"| whole | passed |", "| seeds-1 | 8 passed, 1 failed, 0 inconclusive |",
+		"| whole | not examined | exit status 1 | fixed |", "Not examined yet: 2, fixed")
 	var r record
-	if err := recorded.Read(recordFile, &r); err != nil {
-		t.Fatal(err)
-	}
-	r.Steps[0].Score.Survivors = []survivor{{Harmful: true, Reason: "a loss"}, {Reason: "a log line"}}
-	expect(t, "", r.save(), nil)
+	expect(t, "", recorded.Read(recordFile, &r), nil)
+	r.Steps[0].Labels = map[string]label{"": {inCheck, "A typo."}}
+	r.Steps[1].Labels = map[string]label{"7": {inBroker, "A loss."}}
+	expect(t, r.page(nil), nil, nil, "The checks found 2 failures:\n\n- Bugs of the broker: 1, fixed.\n"+
+		"- Faults of a check: 1, fixed.\n", "| seeds-1, 7 | the broker | A loss. | fixed |")
+}
+
+func TestChecksOfTheCoreRunAgainOnALaterCommitAndKeepTheirFailures(t *testing.T) {
+	const passes = `echo '{"seeds":9,"passed":9}'`
+	run := inRepository(t,
+		step{name: "a", read: readLog, command: "true"},
+		step{name: "b", read: readLog, command: "true"},
+		step{name: "seeds-1", read: readSeeds, checksCore: true, again: passes + " # %s",
+			command: `grep -q old version || exec ` + passes +
+				`; echo '{"seeds":9,"failures":[{"seed":7}]}'; false`})
+	page, err := run(t.Context(), options{})
+	expect(t, page, err, errFailed, "0 passed, 1 failed")
+	first := shell(t, "git rev-parse HEAD")[:8]
 	commit(t, "new")
-	page, err = run(t.Context(), options{})
-	expect(t, page, err, nil, row+"1 (25.0 %) | 1,200 |", "not labelled yet")
+	if _, err := run(t.Context(), options{again: true}); err == nil || errors.Is(err, errFailed) {
+		t.Errorf("--again has replaced a failure without a replay: %v", err)
+	}
+	page, err = run(t.Context(), options{replay: true})
+	expect(t, page, err, nil)
+	page, err = run(t.Context(), options{again: true})
+	expect(t, page, err, nil, "| seeds-1 | 9 passed, 0 failed", "| seeds-1, 7 |",
+		"The results are of build "+first,
+		"These steps are of build "+shell(t, "git rev-parse HEAD")[:8]+": seeds.")
 }
 
 func TestAReplayThatIsCutOffEndsTheFailure(t *testing.T) {
@@ -140,9 +138,9 @@ func TestAReplayThatIsCutOffEndsTheFailure(t *testing.T) {
 		command: `echo '{"mutants":1,"reports":[{"id":"M","tier":"B"}]}'`,
 		again:   `echo '{"mutants":1,"reports":[{"id":"%s","tier":"C"}]}'`})
 	page, err := run(t.Context(), options{})
-	expect(t, page, err, errFailed, "- mutants, M: default seeds missed the mutant")
+	expect(t, page, err, errFailed, "| mutants, M | not examined | default seeds missed the mutant |")
 	page, err = run(t.Context(), options{replay: true})
-	expect(t, page, err, nil, "1 failed", "cut off: 0 of 1 cases pass; not found: M")
+	expect(t, page, err, nil, "1 failed", "cut off: 0 of 1 cases pass; not found: M", "1 still open")
 }
 
 func TestAStopwatchContinuesUntilItIsReset(t *testing.T) {
@@ -168,8 +166,8 @@ func TestSkipsAreRecordedAndCanBeMadeUpFor(t *testing.T) {
 		}
 	}
 	page, err := run(t.Context(), options{skip: []string{"b"}, why: "too long"})
-	expect(t, page, err, nil, "| a | skipped: x did not run (it needs root) | 1 |",
-		"| b-1 | skipped: too long | – |")
+	expect(t, page, err, nil, "| a | skipped: x did not run (it needs root) |",
+		"| b-1 | skipped: too long |")
 	page, err = run(t.Context(), options{only: []string{"b"}})
 	expect(t, page, err, nil, "| a | skipped", "| b-1 | passed")
 	expect(t, shell(t, "cat page"), nil, nil, "42")
@@ -192,35 +190,47 @@ func TestASkippedStepCanRunOnALaterCommit(t *testing.T) {
 func TestTwoCallsKeepEachOthersResults(t *testing.T) {
 	inRepository(t)
 	first, second := newRecord("a", fullPlan("a")), newRecord("a", fullPlan("a"))
-	err := first.save()
+	err := first.save(nil)
 	first.Steps[0].Outcome, second.Steps[1].Outcome = passed, failed
-	err = errors.Join(err, first.store(0), second.store(1))
-	expect(t, shell(t, "cat "+pageFile), err, nil, "1 passed, 1 failed")
-	if newRecord("b", fullPlan("b")).store(0) == nil {
+	err = errors.Join(err, first.store(0, nil), second.store(1, nil))
+	expect(t, second.summary(), err, nil, "1 passed, 1 failed")
+	if newRecord("b", fullPlan("b")).store(0, nil) == nil {
 		t.Error("a result went into the record of another commit")
 	}
 }
 
-func TestAScoreRunsByItselfOnHEAD(t *testing.T) {
+func TestAScoreRunsOnHEADAndReplacesTheEarlierOne(t *testing.T) {
 	run := inRepository(t, step{name: "a", read: readLog, command: "true"})
 	page, err := run(t.Context(), options{})
 	expect(t, page, err, nil, "1 passed")
-	commit(t, "new")
-	score := func(name string) error {
+	score := func(name string) (page string, err error) {
 		r := runner{options: options{scores: []string{name}, work: t.TempDir()}, out: io.Discard}
+		r.plan = fullPlan
 		r.scorePlan = func(string) []step {
-			return []step{{name: "blind", read: readScore("blind"), command: `grep -q new version &&
-				echo '{"mutants":2,"reports":[{},{"found":true,"foundBy":"unit test"}]}'`}}
+			return []step{{name: "blind", read: readScore("blind"), command: `
+				grep -q new version && found=true || found=false
+				echo '{"mutants":5,"reports":[{},{},{"found":'$found'},{"found":true},{"error":"x"}]}'`}}
 		}
-		return r.run(t.Context())
+		err = r.run(t.Context())
+		return shell(t, "cat "+pageFile), err
 	}
-	if score("other") == nil {
+	if _, err := score("other"); err == nil {
 		t.Error("an unknown score was accepted")
 	}
-	row := shell(t, "git rev-parse HEAD")[:8] + " | 1 of 2 | seeds 0, assertions 0, unit tests 1 |"
-	err = errors.Join(score("blind"), score("blind"))
-	expect(t, shell(t, "cat "+pageFile), err, nil, "1 passed", row)
-	if page, err = run(t.Context(), options{}); err != nil || strings.Count(page, row) != 1 {
-		t.Errorf("the next record must have the score once: %v\n%s", err, page)
+	page, err = score("blind")
+	expect(t, page, err, nil, "| 1 of 4 (25 %) | not labelled yet |")
+	commit(t, "new")
+	page, err = score("blind")
+	expect(t, page, err, nil, "| 2 of 4 (50 %) | not labelled yet |")
+
+	var r record
+	expect(t, "", recorded.Read(recordFile, &r), nil)
+	r.Scores[0].Survivors = []survivor{{Harmful: true, Reason: "a loss"}, {Reason: "a log line"}}
+	expect(t, "", r.save(nil), nil)
+	_, err = score("blind") // the same build keeps its labels
+	expect(t, "", err, nil)
+	if page, err = run(t.Context(), options{}); strings.Contains(page, "1 of 4") {
+		t.Errorf("the page has an earlier score:\n%s", page)
 	}
+	expect(t, page, err, nil, "| 2 of 4 (50 %) | 1 (25 %) |")
 }

@@ -10,7 +10,7 @@ import (
 
 // runScores measures some scores on HEAD, and adds them to the record, whatever its commit is.
 func (r *runner) runScores(ctx context.Context) error {
-	if r.isNew || r.replay || r.isList || r.only != nil || r.skip != nil {
+	if r.isNew || r.replay || r.again || r.isList || r.only != nil || r.skip != nil {
 		return fmt.Errorf("--score %s can be combined only with --work", r.scores[0])
 	}
 	head, err := git("rev-parse", "HEAD")
@@ -46,7 +46,7 @@ func (r *runner) runScore(ctx context.Context, s step) error {
 		latest := *measured.Score
 		latest.Command, latest.Summary, latest.Failures = s.command, measured.Summary, measured.Failures
 		latest.Build, latest.Hardware = r.clone.commit[:8], recorded.Hardware()
-		if err := addScore(latest); err != nil {
+		if err := r.addScore(latest); err != nil {
 			return err
 		}
 	}
@@ -60,16 +60,17 @@ func (r *runner) runScore(ctx context.Context, s step) error {
 	return nil
 }
 
-// addScore saves a score. The first result of a build is final, and keeps its labels.
-func addScore(latest score) error {
-	var r record
-	if err := recorded.Read(recordFile, &r); err != nil {
+// addScore replaces a score. The first result of a build is final, and keeps its labels.
+func (r *runner) addScore(latest score) error {
+	var saved record
+	if err := recorded.Read(recordFile, &saved); err != nil {
 		return err
 	}
-	isSame := func(s score) bool { return s.Build == latest.Build && s.Command == latest.Command }
-	if slices.ContainsFunc(r.scores(), isSame) {
-		return nil
+	switch i := slices.IndexFunc(saved.Scores, func(s score) bool { return s.Name == latest.Name }); {
+	case i < 0:
+		saved.Scores = append(saved.Scores, latest)
+	case saved.Scores[i].Build != latest.Build:
+		saved.Scores[i] = latest
 	}
-	r.NewScores = append(r.NewScores, latest)
-	return r.save()
+	return saved.save(r.plan(saved.Commit))
 }

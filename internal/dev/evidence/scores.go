@@ -2,14 +2,12 @@ package main
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 )
 
 // score is how the checks did against bugs that they were not tuned to.
 type score struct {
-	Bugs string // which ones
-	// The entry of a step has these three for its score.
+	Name                     string // of its step in scorePlan
 	Command, Build, Hardware string `json:",omitempty"`
 	// Seeds is the median number of seeds that a survivor ran. It shows how fast the machine was.
 	Seeds     int
@@ -29,25 +27,14 @@ type survivor struct {
 	Reason    string
 }
 
-// scores returns those of earlier records, those of the steps, and the new ones.
-func (r *record) scores() []score {
-	all := slices.Clone(r.Scores)
-	for _, e := range r.Steps {
-		if counted := e.counted(); counted.Score != nil {
-			s := *counted.Score
-			s.Command, s.Build, s.Hardware = e.Command, counted.Build, counted.Hardware
-			all = append(all, s)
-		}
-	}
-	return append(all, r.NewScores...)
-}
-
-func (s score) describeFinders() string {
-	if len(s.FoundBy) == 0 {
-		return "only seeds ran"
-	}
-	return fmt.Sprintf("seeds %d, assertions %d, unit tests %d",
-		s.FoundBy["seeds"], s.FoundBy["assertion"], s.FoundBy["unit test"])
+// goals are for the page. A score may miss its goal.
+var goals = map[string]struct{ bugs, goal, command string }{
+	"blind": {
+		"Bugs by a model that has not read the simulator", "85 % found", "lockstep mutants sim/mutant/blind",
+	},
+	"mechanical": {
+		"Random small changes of the core", "at most 5 % harmful misses", "lockstep mutants --sample 200",
+	},
 }
 
 func (s score) describeHarmful() string {
@@ -60,17 +47,18 @@ func (s score) describeHarmful() string {
 			harmful++
 		}
 	}
-	return fmt.Sprintf("%d (%.1f %%)", harmful, 100*float64(harmful)/float64(s.Mutants))
+	return fmt.Sprintf("%d (%.0f %%)", harmful, s.percent(harmful))
 }
+
+func (s score) percent(n int) float64 { return 100 * float64(n) / float64(s.Mutants) }
 
 func (r *record) scoreTable() string {
 	var b strings.Builder
-	b.WriteString("| Bugs | Build | Found | First by | Harmful survivors | Seeds for each survivor |\n")
-	b.WriteString("|---|---|---|---|---|---|\n")
-	for _, s := range r.scores() {
-		fmt.Fprintf(&b, "| %s | %s | %d of %d | %s | %s | %s |\n", plain.Replace(s.Bugs), s.Build,
-			s.Mutants-len(s.Survivors), s.Mutants, s.describeFinders(), s.describeHarmful(),
-			thousands(s.Seeds))
+	b.WriteString("| Bugs | Found | Harmful misses | Goal | Command |\n|---|---|---|---|---|\n")
+	for _, s := range r.Scores {
+		found, g := s.Mutants-len(s.Survivors), goals[s.Name]
+		fmt.Fprintf(&b, "| %s | %d of %d (%.0f %%) | %s | %s | `%s` |\n",
+			g.bugs, found, s.Mutants, s.percent(found), s.describeHarmful(), g.goal, g.command)
 	}
 	return b.String()
 }
