@@ -63,9 +63,6 @@ CHECKS = page-test test-all mutants-test test reach interop-test determinism lin
 checks: ## print the targets that .ci/run and the forge's workflow run
 	@echo $(CHECKS)
 
-.PHONY: test-more
-test-more: vet cost-test bench-test interop-test fuzz-short determinism mutants-test ## the next seven targets, which need further builds
-
 .PHONY: vet
 vet: ## gofmt, and go vet in all modules
 	@files=$$(find . \( -name node_modules -o -name target -o -name dist \) -prune -o -name '*.go' \
@@ -148,7 +145,6 @@ experiments: ## for each experiment, build into the core the bug that must rever
 	$(GO) run ./cmd/lockstep experiment mutants
 
 RECORD ?= $(or $(TMPDIR),/tmp)/lockstep-record
-SEEDS ?= 1..100000
 
 HUNT ?= --shrink
 
@@ -167,12 +163,7 @@ explore: ## run every combination of FAULTS=2 faults in the six scenes; resumes 
 explore-compare: ## give explore and default seeds the same CPU time for each of MUTANTS="M20 X01 ..."
 	GO=$(GO) scripts/explore-compare $(MUTANTS)
 
-.PHONY: record record-campaign record-mutants
-record: record-campaign record-mutants ## record-campaign and record-mutants with one build; takes hours, and resumes after an interruption
-
-record-campaign: $(RECORD)/lockstep ## run SEEDS=1..100000 and write campaign.json to the directory RECORD
-	$< fuzz --seeds $(SEEDS) --out $(RECORD)/campaign.ndjson --json >$(RECORD)/campaign.json
-
+.PHONY: record-mutants
 record-mutants: $(RECORD)/lockstep ## test all mutants with the flags in HUNT and write sim/testdata/bank.json
 	$< mutants --default-seeds $(HUNT) --out $(RECORD)/bank.ndjson --json >$(RECORD)/bank.json || test $$? = 1 # missed mutants are on record, too
 	cp $(RECORD)/bank.json sim/testdata/

@@ -70,7 +70,6 @@ func TestClientsSurviveAPromotion(t *testing.T) {
 	d.awaitCut(follower)
 	check(t, follower.Stop(d.ctx))
 	d.run(afterCut)
-	// In a controlled shutdown the only broker lists no brokers, and librdkafka then stalls.
 	d.source.Kill()
 	check(t, d.source.Start(d.ctx))
 	d.run(reelected)
