@@ -108,7 +108,7 @@ race: ## the race detector on the daemon's packages that have goroutines
 	else scripts/skip -race "it needs cgo and a C compiler"; fi
 
 .PHONY: evidence
-evidence: ## run every long check on one commit, and write docs/evidence.md; resumes after an interruption
+evidence: ## run the long checks on one commit, and write docs/evidence.md; resumes after an interruption
 	$(GO) run ./internal/dev/evidence $(EVIDENCE)
 
 .PHONY: pages

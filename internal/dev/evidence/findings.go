@@ -28,7 +28,8 @@ type finding struct {
 	label          // zero: it has not been examined
 	name    string // of the step and the case
 	reason  string
-	isFixed bool // its replay has passed
+	isFixed bool // its replay has passed on a later build
+	isFlaky bool // it has passed on the same build
 }
 
 // findings returns all failures, also those of attempts that later ones have replaced.
@@ -47,18 +48,26 @@ func (e *attempt) findings(stepName string) (all []finding) {
 		failures = []failure{{Reason: e.Summary}}
 	}
 	for _, f := range failures {
-		all = append(all, finding{
-			label: e.Labels[f.Case], name: strings.TrimSuffix(stepName+", "+f.Case, ", "),
-			reason: f.Reason, isFixed: e.Replay != nil && e.Replay.hasPassed(f.Case),
-		})
+		found := finding{name: strings.TrimSuffix(stepName+", "+f.Case, ", "), reason: f.Reason}
+		if l := e.Labels[f.Case]; l.In == inBroker || l.In == inCheck {
+			found.label = l
+		}
+		if e.Replay != nil && e.Replay.hasPassed(f.Case) {
+			found.isFlaky = e.Replay.Build == e.Build
+			found.isFixed = !found.isFlaky
+		}
+		all = append(all, found)
 	}
 	return all
 }
 
 // hasPassed reports whether a replay has passed a case. A mutant that it has not found has not.
 func (r *result) hasPassed(name string) bool {
-	if name == "" || r.Outcome == skipped {
-		return r.Outcome == passed
+	if r.Outcome == skipped {
+		return false
+	}
+	if name == "" { // the cases that it names are failures of their own
+		return r.Outcome == passed || len(r.Failures) > 0
 	}
 	return !slices.Contains(r.Missed, name) &&
 		!slices.ContainsFunc(r.Failures, func(f failure) bool { return f.Case == name })
@@ -70,6 +79,7 @@ func sumUp(all []finding) string {
 		return "The checks have found no failure."
 	}
 	text := fmt.Sprintf("The checks found %s:\n", words.Count(len(all), "failure"))
+	isExamined := !slices.ContainsFunc(all, func(f finding) bool { return f.In == "" })
 	for _, kind := range []struct {
 		in   place
 		text string
@@ -84,7 +94,7 @@ func sumUp(all []finding) string {
 			}
 		}
 		switch {
-		case n == 0 && kind.in == inBroker:
+		case n == 0 && kind.in == inBroker && isExamined:
 			text += fmt.Sprintf("\n- %s: none.", kind.text)
 		case open > 0:
 			text += fmt.Sprintf("\n- %s: %d, **of which %d still open**.", kind.text, n, open)
@@ -107,6 +117,8 @@ func findingTable(all []finding) string {
 		}
 		if f.isFixed {
 			state = "fixed"
+		} else if f.isFlaky {
+			state = "**open**; it passed when it was repeated"
 		}
 		text += fmt.Sprintf("| %s | %s | %s | %s |\n", f.name, in,
 			cmp.Or(f.Text, plain.Replace(f.reason)), state)

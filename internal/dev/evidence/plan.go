@@ -78,8 +78,9 @@ func simulations(commit string) (steps []step) {
 		step{
 			name: "outages", question: availability, read: readOutages,
 			title:   "[Every failure of one link, node or rack](explore.md#outages), simulated",
-			example: "lockstep explore --outages",
-			command: `lockstep explore --outages --json --out "$WORK/outages-found.txt"`,
+			example: "lockstep explore --outages --model lockstepd",
+			command: `lockstep explore --outages --model lockstepd --json ` +
+				`--out "$WORK/outages-found.txt"`,
 		})
 	for i := range steps {
 		steps[i].checksCore = true

@@ -91,7 +91,7 @@ func (r *record) repeatOn(commit string, steps []step) error {
 		if i < 0 || !steps[i].checksCore || e.Commit == commit {
 			continue
 		}
-		if e.isOpen() {
+		if e.isOpen() && e.Replay == nil { // a failure that its replay has not passed stays open
 			return fmt.Errorf("the step %s has a failure: mend it and run --replay first", e.Name)
 		}
 		if e.Outcome != pending {
@@ -100,6 +100,17 @@ func (r *record) repeatOn(commit string, steps []step) error {
 		e.attempt = newAttempt(commit, steps[i])
 	}
 	return nil
+}
+
+// noteReplay keeps the first result. A replay that is the first to fail, or to name the cases that
+// fail, becomes an attempt of its own, so that the next replay cannot replace those failures.
+func (e *entry) noteReplay(commit string, replay result) {
+	e.Replay = &replay
+	isNew := e.Outcome == skipped || len(e.Failures) == 0 && len(replay.Failures) > 0
+	if replay.Outcome == failed && isNew {
+		e.Before = append(e.Before, e.attempt)
+		e.attempt = attempt{Commit: commit, Command: e.Command, result: replay}
+	}
 }
 
 // isOpen reports whether the step has failed or was replayed, and its last replay has not passed.

@@ -179,7 +179,7 @@ func (r *runner) runStep(ctx context.Context, e *entry) error {
 	measured.Build, measured.Hardware = r.clone.commit[:8], recorded.Hardware()
 	measured.Date = time.Now().UTC().Format(time.DateOnly)
 	if r.replay {
-		e.Replay = &measured
+		e.noteReplay(r.clone.commit, measured)
 	} else {
 		e.result = measured
 	}

@@ -180,11 +180,37 @@ func TestASkippedStepCanRunOnALaterCommit(t *testing.T) {
 	page, err := run(t.Context(), options{skip: []string{"a"}, why: "it needs a fix"})
 	expect(t, page, err, nil, "1 skipped")
 	page, err = run(t.Context(), options{replay: true, only: []string{"a"}})
-	expect(t, page, err, errFailed, "1 skipped")
+	expect(t, page, err, errFailed, "| a | not examined | exit status 1 | **open** |")
 	commit(t, "new")
 	page, err = run(t.Context(), options{replay: true, isCI: true})
-	expect(t, page, err, nil, "1 skipped",
-		"skipped: it needs a fix. The replay on "+shell(t, "git rev-parse HEAD")[:8]+" passed")
+	expect(t, page, err, nil, "| a | passed |", "| a | not examined | exit status 1 | fixed |")
+}
+
+func TestAFailureThatPassesOnItsOwnBuildIsNotFixed(t *testing.T) {
+	failsOnce := "! mkdir " + t.TempDir() + "/once"
+	run := inRepository(t, step{name: "a", read: readLog, command: failsOnce})
+	page, err := run(t.Context(), options{})
+	expect(t, page, err, errFailed)
+	page, err = run(t.Context(), options{replay: true})
+	expect(t, page, err, nil, "**open**; it passed when it was repeated")
+	var r record
+	expect(t, "", recorded.Read(recordFile, &r), nil)
+	r.Steps[0].Labels = map[string]label{"": {"Broker", "A label with a typo."}}
+	expect(t, r.page(nil), nil, nil, "failure:\n\n- Not examined yet: 1, **of which 1 still open**")
+}
+
+func TestCasesThatOnlyAReplayNamesStayOnThePage(t *testing.T) {
+	run := inRepository(t, step{name: "seeds-1", read: readSeeds,
+		command: `grep -q old version || echo '{"seeds":9,"failures":[{"seed":7}]}'; false`,
+		again:   `echo '{"seeds":1,"passed":1}' # %s`})
+	page, err := run(t.Context(), options{})
+	expect(t, page, err, errFailed)
+	commit(t, "new")
+	page, err = run(t.Context(), options{replay: true})
+	expect(t, page, err, errFailed, "| seeds-1, 7 |")
+	commit(t, "newer")
+	page, err = run(t.Context(), options{replay: true})
+	expect(t, page, err, nil, "| seeds-1, 7 |", "Not examined yet: 2, fixed")
 }
 
 func TestTwoCallsKeepEachOthersResults(t *testing.T) {

@@ -30,10 +30,12 @@ type survivor struct {
 // goals are for the page. A score may miss its goal.
 var goals = map[string]struct{ bugs, goal, command string }{
 	"blind": {
-		"Bugs by a model that has not read the simulator", "85 % found", "lockstep mutants sim/mutant/blind",
+		"Bugs by a model that has not read the simulator", "85 % found",
+		"lockstep mutants --budget 2m sim/mutant/blind",
 	},
 	"mechanical": {
-		"Random small changes of the core", "at most 5 % harmful misses", "lockstep mutants --sample 200",
+		"Random small changes of the core", "at most 5 % harmful misses",
+		"lockstep mutants --budget 20s --sample 200",
 	},
 }
 
