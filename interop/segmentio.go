@@ -25,9 +25,10 @@ func (e *env) segmentio() *kafka.Client {
 	return &kafka.Client{Addr: kafka.TCP(e.brokers()...), Timeout: 20 * time.Second, Transport: e.login.segmentio(&kafka.Transport{})}
 }
 
-// fresh does not use metadata from before a topic was made, which the library's own transport keeps for seconds.
+// fresh notices a new leader within a second. MetadataTTL is also the timeout of the first Metadata
+// request, which the Writer does not repeat, so a lower value fails on a busy machine.
 func (e *env) fresh() *kafka.Transport {
-	return e.login.segmentio(&kafka.Transport{MetadataTTL: 100 * time.Millisecond})
+	return e.login.segmentio(&kafka.Transport{MetadataTTL: time.Second})
 }
 
 // segmentioDialer is what its readers connect with.
@@ -37,7 +38,7 @@ func (e *env) segmentioDialer() *kafka.Dialer {
 }
 
 func (e *env) segmentioWrite(ctx context.Context, topic string, codec kafka.Compression, n int) error {
-	transport := e.fresh()
+	transport := e.login.segmentio(&kafka.Transport{}) // the shared one has metadata from before the topic
 	defer transport.CloseIdleConnections() // else it asks for metadata as long as this process runs
 	w := &kafka.Writer{Addr: kafka.TCP(e.brokers()...), Transport: transport, Topic: topic, RequiredAcks: kafka.RequireAll, Compression: codec, BatchTimeout: 5 * time.Millisecond, MaxAttempts: 20}
 	defer w.Close()
