@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/env"
 	"github.com/lockstep/lockstep/core/metadata"
@@ -32,20 +33,45 @@ const (
 // ask sends a request until it is answered with something else than that somebody else is to be asked,
 // or later. done gets the error of the answer.
 func (c *Client) ask(k Key, make func() kmsg.Request, read func(kmsg.Response) int16, done func(error)) {
-	c.try(k, make, read, done, 1, firstBackoff)
+	c.try(&call{key: k, make: make, read: read, done: done}, 1, firstBackoff)
 }
 
-func (c *Client) try(
+// askForGroup is ask for a group's coordinator. It does not retry after the group has moved.
+//
+// Counter-example without that:
+//  1. Coordinator A cannot reach the share coordinator to initialize or delete a state.
+//  2. B takes the group over. It deletes that state, or initializes it and the members consume.
+//  3. A's retry arrives. The deleted state is back, or the members' progress is lost.
+func (c *Client) askForGroup(
 	k Key, make func() kmsg.Request, read func(kmsg.Response) int16, done func(error),
-	attempt int, backoff time.Duration,
 ) {
+	asker := c.leaderOf(config.ConsumerOffsets, k.Group)
+	isStale := func() bool { return c.leaderOf(config.ConsumerOffsets, k.Group) != asker }
+	c.try(&call{k, make, read, done, isStale}, 1, firstBackoff)
+}
+
+// call is a request and its retries.
+type call struct {
+	key     Key
+	make    func() kmsg.Request
+	read    func(kmsg.Response) int16
+	done    func(error)
+	isStale func() bool // may be nil
+}
+
+func (c *Client) try(x *call, attempt int, backoff time.Duration) {
+	k, make, read, done := x.key, x.make, x.read, x.done
+	if x.isStale != nil && x.isStale() {
+		done(kerr.NotCoordinator)
+		return
+	}
 	judge := func(err error) {
 		if err == nil || attempt == attempts || !c.mayRetry(k, err) {
 			done(err)
 			return
 		}
 		c.Env.Loop.AfterFunc(backoff, func() {
-			c.try(k, make, read, done, attempt+1, min(2*backoff, lastBackoff))
+			c.try(x, attempt+1, min(2*backoff, lastBackoff))
 		})
 	}
 	leader := c.leader(k)
@@ -81,12 +107,19 @@ func (c *Client) mayRetry(k Key, err error) bool {
 
 // leader is the broker that has a key; -1 if there is none.
 func (c *Client) leader(k Key) int32 {
-	t := c.Image().Topic(c.Topic)
-	if t == nil {
+	if c.Image().Topic(c.Topic) == nil {
 		c.Create()
+	}
+	return c.leaderOf(c.Topic, k.String())
+}
+
+// leaderOf is the leader of a key's partition in a coordinator's topic; -1 if there is none.
+func (c *Client) leaderOf(topic, key string) int32 {
+	t := c.Image().Topic(topic)
+	if t == nil {
 		return -1
 	}
-	p := t.Partitions[coordinator.PartitionFor(k.String(), len(t.Partitions))]
+	p := t.Partitions[coordinator.PartitionFor(key, len(t.Partitions))]
 	if p == nil {
 		return -1
 	}
@@ -95,7 +128,7 @@ func (c *Client) leader(k Key) int32 {
 
 // Prepare begins the state of a key; see Coordinator.Initialize.
 func (c *Client) Prepare(k Key, stateEpoch int32, start int64, done func(error)) {
-	c.ask(k, func() kmsg.Request {
+	c.askForGroup(k, func() kmsg.Request {
 		req := kmsg.NewPtrInitializeShareGroupStateRequest()
 		t, p := kmsg.NewInitializeShareGroupStateRequestTopic(), kmsg.NewInitializeShareGroupStateRequestTopicPartition()
 		p.Partition, p.StateEpoch, p.StartOffset = k.Partition, stateEpoch, start
@@ -161,7 +194,7 @@ func (c *Client) Write(k Key, w *Write, done func(error)) {
 
 // Forget deletes the state of a key; see Coordinator.Delete.
 func (c *Client) Forget(k Key, done func(error)) {
-	c.ask(k, func() kmsg.Request {
+	c.askForGroup(k, func() kmsg.Request {
 		req := kmsg.NewPtrDeleteShareGroupStateRequest()
 		t, p := kmsg.NewDeleteShareGroupStateRequestTopic(), kmsg.NewDeleteShareGroupStateRequestTopicPartition()
 		p.Partition = k.Partition

@@ -1,6 +1,7 @@
 package sharestate
 
 import (
+	"errors"
 	"testing"
 	"time"
 
@@ -67,5 +68,41 @@ func TestACoordinatorWithoutALeaderIsNotAvailable(t *testing.T) {
 	world.RunUntil(world.Now().Add(time.Minute))
 	if got != kerr.CoordinatorNotAvailable {
 		t.Errorf("%v", got)
+	}
+}
+
+func TestAGroupsFormerCoordinatorRetriesNoChange(t *testing.T) {
+	for name, change := range map[string]func(*Client, func(error)){
+		"initialize": func(c *Client, done func(error)) { c.Prepare(Key{Group: "g"}, 1, 0, done) },
+		"delete":     func(c *Client, done func(error)) { c.Forget(Key{Group: "g"}, done) },
+	} {
+		imageWith := func(leader int32) *metadata.Image {
+			image := metadata.NewImage()
+			for i, name := range []string{"__consumer_offsets", "states"} {
+				id := [16]byte{byte(i) + 1}
+				if err := errors.Join(image.Apply(&metadata.TopicRecord{Name: name, TopicID: id}),
+					image.Apply(&metadata.PartitionRecord{TopicID: id, Leader: leader})); err != nil {
+					t.Fatal(err)
+				}
+			}
+			return image
+		}
+		world, image, sent := virtual.New(1), imageWith(1), 0
+		c := &Client{
+			Env: &env.Env{Loop: world.Node(1)}, Topic: "states",
+			Image: func() *metadata.Image { return image },
+			Send: func(_ int32, _ kmsg.Request, done func(kmsg.Response, error)) {
+				if sent++; sent == 3 {
+					image = imageWith(2)
+				}
+				done(nil, kerr.CoordinatorNotAvailable)
+			},
+		}
+		var got error
+		change(c, func(err error) { got = err })
+		world.RunUntil(world.Now().Add(time.Minute))
+		if sent != 3 || got != kerr.NotCoordinator {
+			t.Errorf("%s: %d requests and %v, want 3 and NOT_COORDINATOR", name, sent, got)
+		}
 	}
 }
