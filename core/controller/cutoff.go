@@ -126,7 +126,10 @@ func (c *Controller) withoutStalledFollowers(
 	p *metadata.Partition,
 ) *metadata.PartitionChangeRecord {
 	isStalled := func(id int32) bool {
-		return id != p.Leader && (c.isCutOff(id) || c.isCutOff(p.Leader)) && c.cannotFollow(id, p.Leader)
+		// The report of a follower that is cut off may not arrive. The leader's then counts for it.
+		isMute := c.isCutOff(id) && !c.isHeard(id) && c.reports(p.Leader, handover.Link{To: id})
+		hasReported := (c.isCutOff(id) || c.isCutOff(p.Leader)) && c.cannotFollow(id, p.Leader)
+		return id != p.Leader && (hasReported || isMute)
 	}
 	if !slices.ContainsFunc(p.ISR, isStalled) || !c.isAble(p.Leader) || c.lacksController(p.Leader) {
 		return nil

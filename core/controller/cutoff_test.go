@@ -112,6 +112,20 @@ func TestOneEndOfAStalledLinkLeadsNothingAndLeavesTheOthersISRs(t *testing.T) {
 	m.expect("single", 1, []int32{1}, nil)
 }
 
+func TestAFollowerThatIsCutOffAndSilentLeavesTheISRByItsLeadersReport(t *testing.T) {
+	m := newMesh(t, "x", "y", "z")
+	m.stalled[1], m.stalled[2] = []handover.Link{{To: 3}}, []handover.Link{{To: 3}}
+	m.pass(settled)
+	m.expectCutOff(3)
+	m.expect("a", 1, []int32{1, 2, 3}, nil) // its own requests get through
+	m.alive = []int32{1, 2}
+	m.pass(8 * time.Second) // less than its session
+	m.expect("a", 1, []int32{1, 2}, nil)
+	if m.Image().Broker(3).Fenced {
+		t.Error("the broker is fenced, so the test shows nothing")
+	}
+}
+
 func TestALeaderStaysIfItsSuccessorCouldNotCommit(t *testing.T) {
 	m := newMesh(t, "x", "y", "z")
 	m.alive = m.alive[:2] // broker 3 dies, and its session still runs

@@ -53,7 +53,8 @@ func (t *term) isCutOff(id int32) bool {
 // avoidsLink reports whether stalled links allow the controller to drop a member of an ISR.
 func (t *term) avoidsLink(member, leader int32) bool {
 	if member != leader {
-		return len(t.stalled[member]) > 0 && (t.isCutOff(member) || t.isCutOff(leader))
+		return len(t.stalled[member]) > 0 && (t.isCutOff(member) || t.isCutOff(leader)) ||
+			t.isCutOff(member) && slices.Contains(t.stalled[leader], member)
 	}
 	return t.isCutOff(leader)
 }
