@@ -70,7 +70,7 @@ func liveLeader(img *metadata.Image, p *metadata.Partition) int32 {
 }
 
 func describeMetadata(
-	_ *exchange, req *kmsg.MetadataRequest, resp *kmsg.MetadataResponse,
+	x *exchange, req *kmsg.MetadataRequest, resp *kmsg.MetadataResponse,
 	img *metadata.Image, f *facts,
 ) {
 	if len(resp.Brokers) == 0 {
@@ -79,12 +79,17 @@ func describeMetadata(
 	for _, b := range resp.Brokers {
 		f.said("broker", b.NodeID)
 	}
+	isLast := true
 	img.Brokers(func(b *metadata.Broker) bool {
 		if !b.Fenced {
 			f.expect("broker", b.ID)
+			isLast = false
 		}
 		return true
 	})
+	if isLast { // all brokers are fenced, so the node lists itself
+		f.expect("broker", x.Node)
+	}
 	v := req.Version
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
