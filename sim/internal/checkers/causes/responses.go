@@ -95,6 +95,9 @@ func (p *process) onFetched(req *kmsg.FetchRequest, f *api.Fetched, arrived sche
 		case ask.Coordination.WantsProducers: // without them a follower has not caught up
 		case follower >= 0:
 			sentAll := f.Ends != nil && f.Ends[i] >= r.Written
+			if x := p.logOf(r).followers[follower]; x != nil && ask.Rewinds {
+				x.awaitedAt, x.reachedAt = 0, 0 // the leader forgets what it has sent
+			}
 			p.onFollowerFetch(r, follower, ask.Offset, arrived, f.Ends != nil, sentAll)
 		case isEmpty && ask.Offset < result.LastStableOffset:
 			p.expect(judge.H3, ask.Offset < max(r.Local(), r.Partition.GaplessFrom()),
