@@ -59,13 +59,26 @@ func (l *letters) poll(index int) {
 			}
 		}
 		if err == kerr.OffsetOutOfRange { // the topic has lost records
-			l.next[index] = 0
+			l.next[index] = l.logStart(index)
 		}
 		if err != nil {
 			l.refresh()
 		}
 		l.pollLater(index)
 	}), false)
+}
+
+// logStart looks into the leader, so that the reader needs no ListOffsets request.
+func (l *letters) logStart(index int) int64 {
+	id := l.topic.partitions[index].ID
+	leader := l.all.cluster.Leader(id)
+	if leader == nil || !leader.Up() || leader.Broker.Replicas() == nil {
+		return 0
+	}
+	if p := leader.Broker.Replicas().Partition(id); p != nil && p.Log() != nil {
+		return p.Log().LogStartOffset()
+	}
+	return 0
 }
 
 func (l *letters) read(index int, log []byte) {
