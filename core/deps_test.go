@@ -264,6 +264,7 @@ var edges = map[string]map[string]string{
 	},
 	"core/sharestate": {
 		"core/internal/statelimit": "admits states",
+		"core/config":              "the name of __consumer_offsets, whose leader may change a state",
 		"core/invariant":           "assertions",
 		"core/coordinator":         "shards of __share_group_state",
 		"core/env":                 "timers", "core/event": "names of partitions",

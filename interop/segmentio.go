@@ -39,7 +39,7 @@ func (e *env) segmentioDialer() *kafka.Dialer {
 
 func (e *env) segmentioWrite(ctx context.Context, topic string, codec kafka.Compression, n int) error {
 	transport := e.login.segmentio(&kafka.Transport{}) // the shared one has metadata from before the topic
-	defer transport.CloseIdleConnections() // else it asks for metadata as long as this process runs
+	defer transport.CloseIdleConnections()             // else it asks for metadata as long as this process runs
 	w := &kafka.Writer{Addr: kafka.TCP(e.brokers()...), Transport: transport, Topic: topic, RequiredAcks: kafka.RequireAll, Compression: codec, BatchTimeout: 5 * time.Millisecond, MaxAttempts: 20}
 	defer w.Close()
 	messages := make([]kafka.Message, n)
