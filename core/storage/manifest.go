@@ -26,7 +26,7 @@ const ManifestFile = "segment-manifest"
 
 // nextManifestFile is the name under which a log writes a manifest. A withdrawn manifest gets that
 // name too. If it is alone, a start knows that the manifest is not lost, although the
-// generationFile may require one. A start reads only its flag isMixed.
+// generationFile may require one.
 const nextManifestFile = ManifestFile + ".tmp"
 
 const manifestVersion = 0
@@ -41,9 +41,8 @@ const removableEntry = -2
 type manifestFlags int64
 
 const (
-	listsAll     manifestFlags = 1 << iota // see recovery.Complete
-	isMixed                                // see Log.IsMixed
-	hasBatchSums                           // only in the file
+	listsAll     manifestFlags = 1 // see recovery.Complete
+	hasBatchSums manifestFlags = 4 // only in the file
 )
 
 // manifest is the content of a ManifestFile.

@@ -23,8 +23,7 @@ type manifestWriter struct {
 	removals int
 	hasGap   bool // see noteGap
 
-	isMixed      bool // see Log.IsMixed
-	wasMixed     bool // and a truncation has still to remove those files
+	mixed        mixedMark
 	hasLostFirst bool // recovery has set the first segment aside, on the manifest's word alone
 
 	isRenamed bool // since the last syncWithdrawal
@@ -33,12 +32,8 @@ type manifestWriter struct {
 // IsStartInDoubt reports whether the log may have lost its oldest segments, or IsMixed. Only
 // another replica can tell.
 func (l *Log) IsStartInDoubt() bool {
-	return l.manifest.isLost || l.manifest.hasLostFirst || l.manifest.isMixed
+	return l.manifest.isLost || l.manifest.hasLostFirst || l.IsMixed()
 }
-
-// IsMixed reports whether a start has found files of different moments in the log, and AcceptStart
-// has not run since. Any of its records may then be missing or outdated.
-func (l *Log) IsMixed() bool { return l.manifest.isMixed }
 
 // IsDescribed reports whether the manifest can tell each segment from another log's.
 func (l *Log) IsDescribed() bool { return !l.manifest.isDue && l.active.size > 0 }
@@ -46,8 +41,8 @@ func (l *Log) IsDescribed() bool { return !l.manifest.isDue && l.active.size > 0
 // AcceptStart ends that doubt.
 func (l *Log) AcceptStart() {
 	if w := &l.manifest; l.IsStartInDoubt() {
-		w.wasMixed = w.isMixed && len(l.segments.dropped) > 0
-		w.isLost, w.hasLostFirst, w.isMixed = false, false, false
+		w.isLost, w.hasLostFirst = false, false
+		w.mixed.accept(l)
 		w.saveSoon()
 	}
 }
@@ -60,15 +55,18 @@ func (w *manifestWriter) checkpointed() int64 {
 	return w.stored.generation
 }
 
+// isDroppingFiles reports whether a truncation has still to remove a segment's file.
+func isDroppingFiles(l *Log) bool {
+	return slices.ContainsFunc(l.segments.dropped, func(g *segment) bool { return g.file != nil })
+}
+
 // current describes the log's files, as far as no change of them is pending.
 func (w *manifestWriter) current() manifest {
 	l := w.log
 	m := manifest{generation: w.stored.generation + 1, topicID: l.topicID, removable: l.Removable()}
 	m.hasGap = w.hasGap
 	m.segments = make([]description, 0, l.segments.tree.Len())
-	hasFile := func(g *segment) bool { return g.file != nil }
-	isDropping := slices.ContainsFunc(l.segments.dropped, hasFile)
-	isPartial := len(l.retention.leaving) > 0 || isDropping
+	isPartial := len(l.retention.leaving) > 0 || isDroppingFiles(l)
 	lacksOne := false
 	l.segments.tree.Ascend(func(g *segment) bool {
 		d := description{g.base, g.size, g.sums, g.maxTimestamp, g.maxTimestampOffset}
@@ -89,9 +87,6 @@ func (w *manifestWriter) current() manifest {
 	if !isPartial {
 		m.flags |= listsAll
 	}
-	if w.isMixed || w.wasMixed && isDropping {
-		m.flags |= isMixed
-	}
 	if n := len(m.segments); n > 0 {
 		epochs := epochCache{l.Epochs()}
 		epochs.truncateFromEnd(m.segments[n-1].base)
@@ -100,25 +95,25 @@ func (w *manifestWriter) current() manifest {
 	return m
 }
 
-// save makes the manifest current and durable. The caller is the opener, a task of the upkeep or a
-// task that runs alone, so two writes never overlap.
+// save makes the manifest and the mixedMark current and durable. The caller is the opener, a task of
+// the upkeep or a task that runs alone, so two writes never overlap.
 func (w *manifestWriter) save(done func(error)) {
+	steps(done, w.saveMark, w.saveManifest, func(next func(error)) { w.mixed.remove(w.log, next) })
+}
+
+func (w *manifestWriter) saveMark(done func(error)) { w.mixed.save(w.log, done) }
+
+func (w *manifestWriter) saveManifest(done func(error)) {
 	l := w.log
 	m := w.current()
 	if l.home == nil || w.isLost || m.equals(&w.stored) {
 		done(nil)
 		return
 	}
-	if len(m.segments) == 0 && m.flags&isMixed == 0 {
+	if len(m.segments) == 0 {
 		w.withdraw(done)
 		return
 	}
-	w.write(m, done)
-}
-
-// markMixed replaces the manifest by one without descriptions that says that the log IsMixed.
-func (w *manifestWriter) markMixed(done func(error)) {
-	m := manifest{generation: w.stored.generation + 1, topicID: w.log.topicID, flags: isMixed}
 	w.write(m, done)
 }
 
@@ -170,7 +165,7 @@ func (w *manifestWriter) saveSoon() {
 		case l.down() != nil:
 		case l.next > l.active.base && l.written <= l.active.base: // its first batch is under way
 			l.env.Loop.Defer(w.saveSoon)
-		case m.equals(&w.stored):
+		case m.equals(&w.stored) && w.mixed.isCurrent(l):
 		case l.isFull(): // the reserve is for the writes that free space
 			l.env.Loop.AfterFunc(fullDiskDelay, w.saveSoon)
 		default:

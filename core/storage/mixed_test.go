@@ -66,40 +66,61 @@ func mixedScene(t *testing.T) *tieredScene {
 	return s
 }
 
-func TestAMixedLogKeepsItsMarkIfAFullDiskWithdrawsTheManifest(t *testing.T) {
+func TestAMixedLogKeepsItsMarkInEveryCrashAfterAFullDiskHasWithdrawnTheManifest(t *testing.T) {
 	s := mixedScene(t)
 	s.restart()
 	s.must("withdraw", s.log.manifest.withdraw)
-	if s.restart(); !s.log.IsMixed() {
-		t.Error("the log has lost its mark")
-	}
+	s.eachCrash(s.log.manifest.save, func(_ *node, l *Log) {
+		if !l.IsMixed() {
+			t.Fatal("the log has lost its mark")
+		}
+	})
 }
 
 func TestAMixedLogKeepsItsMarkWhereverItsRecoveryIsKilled(t *testing.T) {
-	for turns, hasEnded := 0, false; !hasEnded; turns++ {
-		s := mixedScene(t)
-		// The recovery drops the last two segments, and so withdraws the manifest.
-		end := s.log.LogEndOffset()
-		for _, base := range []int64{end + 1, end + 2} {
-			if err := s.disk.Put(s.log.pathOf(base, logSuffix), make([]byte, 100)); err != nil {
-				t.Fatal(err)
+	for name, mix := range map[string]func() *tieredScene{
+		"mixed-manifest": func() *tieredScene {
+			s := mixedScene(t)
+			// The recovery drops the last two segments, and so withdraws the manifest.
+			end := s.log.LogEndOffset()
+			putFile(s, s.log.pathOf(end+1, logSuffix), make([]byte, 100))
+			putFile(s, s.log.pathOf(end+2, logSuffix), make([]byte, 100))
+			return s
+		},
+		"mixed-batches": func() *tieredScene {
+			s := describedScene(t, false)
+			inside := s.log.LogEndOffset() - 1
+			s.must("remove", func(done func(error)) {
+				s.log.env.Disk.Remove(s.log.path(ManifestFile), done)
+			})
+			putFile(s, s.log.pathOf(inside, logSuffix), batch(inside, 0, 5, 10, 1))
+			return s
+		},
+	} {
+		for turns, hasEnded := 0, false; !hasEnded; turns++ {
+			s := mix()
+			s.loop.Kill()
+			s.disk.Kill()
+			s.begin(func(error) { hasEnded = true })
+			for i := 0; i < turns && !hasEnded; i++ {
+				s.world.Step()
+			}
+			if s.restart(); !s.log.IsMixed() {
+				t.Fatalf("%s: the log has lost its mark in a kill after %d turns", name, turns)
 			}
 		}
-		s.loop.Kill()
-		s.disk.Kill()
-		s.begin(func(error) { hasEnded = true })
-		for i := 0; i < turns && !hasEnded; i++ {
-			s.world.Step()
-		}
-		if s.restart(); !s.log.IsMixed() {
-			t.Fatalf("the log has lost its mark in a kill after %d turns", turns)
-		}
+	}
+}
+
+func putFile(s *tieredScene, name string, content []byte) {
+	if err := s.disk.Put(name, content); err != nil {
+		s.t.Fatalf("%v", err)
 	}
 }
 
 func TestAManifestKeepsItsFlagsApartFromItsGapAndItsOffset(t *testing.T) {
-	for i := range 16 {
-		m := manifest{flags: manifestFlags(i & 3), hasGap: i&4 != 0, removable: int64(i & 8)}
+	for i := range 8 {
+		m := manifest{flags: manifestFlags(i & 1), hasGap: i&2 != 0, removable: int64(i & 4)}
 		got, err := parseManifest(m.marshal(testPartition), testPartition)
 		if err != nil || !got.equals(&m) {
 			t.Errorf("%+v has become %+v: %v", m, got, err)

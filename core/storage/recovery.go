@@ -57,11 +57,12 @@ type opener struct {
 func (p *opener) run(done func(error)) {
 	l := p.log
 	p.reportEpochs()
-	if l.manifest.isMixed = p.plan.IsMixed; p.plan.IsMixed {
+	if l.manifest.mixed.is = p.plan.IsMixed; p.plan.IsMixed {
 		l.reportFile(l.dir, errMixed)
 	}
 	l.cases, l.epochs.entries = l.cases|p.plan.Cases, epochsFromPlan(p.plan.Epochs)
 	steps(done,
+		l.manifest.saveMark,
 		p.removeReturned, p.sweep, p.dropManifest, p.writeTopicID, p.createMissing,
 		p.keepSegments, p.withdrawManifest, p.removeRest, p.cutTail, p.begin, p.learnAge, p.bound,
 		p.settle, p.loadProducers,
@@ -118,8 +119,6 @@ func (p *opener) dropManifest(next func(error)) {
 		next(nil)
 	case l.home.isInherited:
 		l.manifest.withdraw(next)
-	case p.hasCorruptManifest && p.plan.IsMixed: // an outdated one is the only proof of that
-		l.manifest.markMixed(next)
 	case p.hasCorruptManifest:
 		l.manifest.removeCorrupt(next)
 	default:
@@ -217,14 +216,11 @@ func (p *opener) adoptWalk(g *segment, w *walkedSegment, kept *recovery.Kept) {
 }
 
 func (p *opener) withdrawManifest(next func(error)) {
-	switch {
-	case !p.plan.WithdrawsManifest || !p.names.has(ManifestFile):
+	if !p.plan.WithdrawsManifest || !p.names.has(ManifestFile) {
 		next(nil)
-	case p.plan.IsMixed: // the manifest is the only proof of that, and a crash may follow
-		p.log.manifest.markMixed(next)
-	default:
-		p.log.manifest.withdraw(next)
+		return
 	}
+	p.log.manifest.withdraw(next)
 }
 
 // removeRest removes the segments after a cut, the last one first, so a power loss leaves no hole.
@@ -353,7 +349,7 @@ func (p *opener) loadProducers(next func(error)) {
 		p.checkReplay(&s.replayed)
 		l.countProducers(0)
 		l.expireAborts()
-		l.snapshots.settle(reindex, next)
+		steps(next, l.manifest.saveMark, func(next func(error)) { l.snapshots.settle(reindex, next) })
 	})
 }
 
@@ -363,7 +359,7 @@ func (p *opener) checkReplay(r *replay) {
 	l, first := p.log, p.log.segments.first()
 	isLost := first.sums.snapshot != 0 && !slices.Contains(l.snapshots.offsets, first.base)
 	if l.cases.DistrustsReplay(l.logStart < first.base, isLost && r.from == first.base) {
-		l.manifest.isMixed, p.plan.IsShortened = true, true
+		l.manifest.mixed.is, p.plan.IsShortened = true, true
 		l.reportFile(l.pathOf(first.base, snapshotSuffix), errNoRemoteProducers)
 	}
 }
@@ -377,8 +373,8 @@ func (p *opener) updateManifest(next func(error)) {
 		l.reportFile(l.path(ManifestFile),
 			fmt.Errorf("%w, and so may be records before offset %d", errMissing, l.localStart))
 	}
-	w.isLost = w.isLost && !w.isMixed // the manifest records that doubt, which includes this one
-	if len(w.stored.segments) > 0 || w.isMixed {
+	w.isLost = w.isLost && !l.IsMixed() // the mark records that doubt, which includes this one
+	if len(w.stored.segments) > 0 || l.IsMixed() {
 		w.save(next)
 		return
 	}

@@ -96,9 +96,11 @@ func (r *logReader) read(names fileNames, done func(error)) {
 	r.names = names
 	l.snapshots.offsets = names.offsets(snapshotSuffix)
 	l.incomplete.marks = names.offsets(reindexSuffix)
+	l.manifest.mixed.isSaved = names.has(mixedFile)
 	r.found = recovery.Findings{
 		IsNew: len(r.names) == 0, IsMetadata: l.partition == event.MetadataPartition,
 		MayBeTiered:  l.tier.isPossible,
+		WasMixed:     names.has(mixedFile),
 		Snapshots:    convert[recovery.Offset](l.snapshots.offsets),
 		ReindexMarks: convert[recovery.Offset](l.incomplete.marks),
 		Marks: recovery.Marks{
@@ -160,7 +162,7 @@ func (r *logReader) readManifest(next func(error)) {
 		case l.home != nil && !l.home.isInherited:
 			r.found.Listing = recovery.Unwritten
 		}
-		r.readWithdrawnMark(next)
+		next(nil)
 		return
 	}
 	r.found.Listing = recovery.Lost
@@ -174,8 +176,7 @@ func (r *logReader) readManifest(next func(error)) {
 			return fmt.Errorf("%w: it is older than %s requires", ErrCorrupt, generationFile)
 		}
 		w.stored, w.isLost, w.hasGap, l.removals.offset = m, false, m.hasGap, m.removable
-		r.found.Listing, r.found.WasMixed = m.listing(), m.flags&isMixed != 0
-		r.found.HasGap = m.hasGap
+		r.found.Listing, r.found.HasGap = m.listing(), m.hasGap
 		if n := len(m.segments); n > 0 {
 			r.found.Manifest = epochsToPlan(m.epochs)
 			r.found.ManifestEnd = recovery.Offset(m.segments[n-1].base)
@@ -184,21 +185,6 @@ func (r *logReader) readManifest(next func(error)) {
 	}, func(err error) {
 		r.hasCorruptManifest = errors.Is(err, ErrCorrupt)
 		next(unlessCorrupt(err))
-	})
-}
-
-// readWithdrawnMark finds a mixed log whose manifest a full disk has withdrawn. It ignores an
-// invalid file, because an unfinished manifest has the same name.
-func (r *logReader) readWithdrawnMark(next func(error)) {
-	l := r.log
-	if r.found.Listing != recovery.Unwritten || !r.names.has(nextManifestFile) {
-		next(nil)
-		return
-	}
-	readExisting(l.env.Disk, l.path(nextManifestFile), func(b []byte, _ error) {
-		m, err := parseManifest(b, l.partition)
-		r.found.WasMixed = err == nil && m.flags&isMixed != 0
-		next(nil)
 	})
 }
 

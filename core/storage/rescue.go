@@ -119,5 +119,9 @@ func (r *relinker) writeDir(done func(error)) {
 			l.manifest.stored = manifest{generation: l.manifest.stored.generation}
 			l.manifest.save(next)
 		}),
+		ifMissing(mixedFile, func(next func(error)) {
+			l.manifest.mixed.isSaved = false
+			l.manifest.saveMark(next)
+		}),
 		func(next func(error)) { d.SyncDir(path.Dir(l.dir), next) })
 }

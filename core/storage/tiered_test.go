@@ -370,7 +370,7 @@ func TestTheManifestListsAllSegmentsWhenADeletionEnds(t *testing.T) {
 
 func TestEveryCrashStateOfEmptyingAMixedLogKeepsItsMark(t *testing.T) {
 	s := storyScene(t)
-	s.log.manifest.isMixed = true
+	s.log.manifest.mixed.is = true
 	s.log.manifest.saveSoon()
 	s.wait(3 * lateWriteDelay)
 	s.eachCrash(func(done func(error)) {

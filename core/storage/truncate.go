@@ -236,7 +236,7 @@ func (t *truncator) saveLoweredStart(done func(error)) {
 
 func (t *truncator) end(err error) {
 	if t.pending--; t.pending == 0 && err == nil {
-		t.log.segments.dropped, t.log.manifest.wasMixed = nil, false
+		t.log.segments.dropped, t.log.manifest.mixed.isEmptying = nil, false
 	}
 }
 

@@ -31,7 +31,7 @@ type Findings struct {
 	MayBeTiered bool // its epochs also cover remote segments
 
 	Listing  Listing
-	WasMixed bool // the manifest says that an earlier start had Plan.IsMixed
+	WasMixed bool // a mark says that an earlier start had Plan.IsMixed
 	HasGap   bool // it says that the log has copied a gap of one bit
 	// HasReturned says that Segments lacks those which Returned has named.
 	HasReturned bool
