@@ -128,8 +128,8 @@ func (c *cluster) askView(broker int32) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(resp.Brokers) == 0 {
-		return nil, errors.New("the broker has not loaded the cluster's metadata yet")
+	if seam.HasNoActiveBroker(resp) {
+		return nil, errors.New("the broker knows no active broker yet")
 	}
 	v := &view{id: deref(resp.ClusterID), topics: map[string]*sourceTopic{}}
 	if c.id != "" && v.id != c.id {

@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"github.com/lockstep/lockstep/internal/admin/rebalance/plan"
+	"github.com/lockstep/lockstep/internal/admin/seam"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -220,8 +221,8 @@ func (a *admin) describePartitions(broker int32, topics []string) (partitions, e
 		return nil, err
 	}
 	resp, found := got.(*kmsg.MetadataResponse), partitions{}
-	if len(resp.Brokers) == 0 {
-		return nil, errors.New("the broker has not loaded the cluster's metadata yet")
+	if seam.HasNoActiveBroker(resp) {
+		return nil, errors.New("the broker knows no active broker yet")
 	}
 	for _, t := range resp.Topics {
 		if err := kerr.ErrorForCode(t.ErrorCode); err != nil && !isDeleted(err) {
