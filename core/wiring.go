@@ -276,6 +276,7 @@ func (b *Broker) deadLetterNeeds() dlq.Needs {
 func (b *Broker) newShareClient() *sharestate.Client {
 	return &sharestate.Client{
 		Env:    &b.env,
+		NodeID: b.cfg.NodeID,
 		Topic:  config.ShareGroupState,
 		Image:  b.loader.Image,
 		Create: func() { b.server.CreateInternal(config.ShareGroupState) },

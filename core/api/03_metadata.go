@@ -27,7 +27,7 @@ func (k *call) metadata() {
 	resp := kmsg.NewPtrMetadataResponse()
 	resp.ClusterID = &k.server.ClusterID
 	resp.ControllerID = k.server.anyBroker()
-	resp.Brokers = k.metadataBrokers()
+	resp.Brokers = k.metadataBrokers(resp.ControllerID < 0)
 	resp.AuthorizedOperations = k.clusterRights(req.IncludeClusterAuthorizedOperations)
 	v := metadataView{call: k, req: req}
 	if req.Topics == nil || req.Version == 0 && len(req.Topics) == 0 {
@@ -66,10 +66,9 @@ func metadataRefused(req *kmsg.MetadataRequest, err *kerr.Error) *kmsg.MetadataR
 
 // metadataBrokers lists the unfenced brokers. If there is none, this broker lists itself:
 // librdkafka drops all brokers that a response omits, and may hang without any.
-func (k *call) metadataBrokers() (brokers []kmsg.MetadataResponseBroker) {
-	isLast := k.server.anyBroker() < 0
+func (k *call) metadataBrokers(areAllFenced bool) (brokers []kmsg.MetadataResponseBroker) {
 	k.server.Image().Brokers(func(b *metadata.Broker) bool {
-		isListed := !b.Fenced || isLast && b.ID == k.server.Config.NodeID
+		isListed := !b.Fenced || areAllFenced && b.ID == k.server.Config.NodeID
 		if at, ok := b.Endpoint(k.listener); ok && isListed {
 			brokers = append(brokers, kmsg.MetadataResponseBroker{NodeID: b.ID, Host: at.Host, Port: int32(at.Port), Rack: rackOf(b)})
 		}

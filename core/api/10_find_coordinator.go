@@ -98,12 +98,11 @@ func (k *call) findCoordinatorOf(kind int8, key string) (*metadata.Broker, error
 	if k.server.isStale() {
 		return nil, kerr.CoordinatorNotAvailable
 	}
-	t := k.server.Image().Topic(topic)
-	if t == nil {
+	if k.server.Image().Topic(topic) == nil {
 		k.server.autoCreate([]string{topic}, &k.server.itself, "")
 		return nil, kerr.CoordinatorNotAvailable
 	}
-	p := t.Partitions[coordinator.PartitionFor(key, len(t.Partitions))]
+	p := coordinator.PartitionOf(k.server.Image(), topic, key)
 	if p == nil {
 		return nil, kerr.CoordinatorNotAvailable
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"github.com/lockstep/lockstep/core/internal/groupfence"
 	"github.com/lockstep/lockstep/core/sharestate"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -23,6 +24,10 @@ func (k *call) deleteShareGroupState() {
 		return len(t.Partitions), func(j int) {
 			p, answer := &t.Partitions[j], &told.Partitions[j]
 			answer.Partition = p.Partition
+			if !groupfence.Admits(k.server.Image(), req.GroupID, &req.UnknownTags) {
+				answer.ErrorCode, answer.ErrorMessage = codeAndWords(kerr.NotCoordinator)
+				return
+			}
 			key := sharestate.Key{Group: req.GroupID, Topic: t.TopicID, Partition: p.Partition}
 			done := w.add()
 			k.server.ShareStates.Delete(key, func(err error) {

@@ -108,8 +108,7 @@ func (k *call) awaitsCoordinator(kind int8, c *kmsg.FindCoordinatorResponseCoord
 		s.Config.StalledTxnDisconnect() == 0 {
 		return false
 	}
-	partitions := s.Image().Topic(config.ConsumerOffsets).Partitions
-	if len(partitions[coordinator.PartitionFor(c.Key, len(partitions))].ISR) < 2 {
+	if len(coordinator.PartitionOf(s.Image(), config.ConsumerOffsets, c.Key).ISR) < 2 {
 		return false
 	}
 	k.park(&s.deadLeaders.waiting, blocksResponses, k.findCoordinator)

@@ -123,11 +123,7 @@ func (v *verification) ask(asked []*verified) {
 
 // coordinatorOf is the broker that coordinates a transactional id, as far as the metadata says.
 func (s *Server) coordinatorOf(id string) (int32, bool) {
-	t := s.Image().Topic(config.TransactionState)
-	if t == nil {
-		return -1, false
-	}
-	p := t.Partitions[coordinator.PartitionFor(id, len(t.Partitions))]
+	p := coordinator.PartitionOf(s.Image(), config.TransactionState, id)
 	if p == nil || p.Leader < 0 {
 		return -1, false
 	}

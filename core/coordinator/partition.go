@@ -1,6 +1,19 @@
 package coordinator
 
-import "math"
+import (
+	"math"
+
+	"github.com/lockstep/lockstep/core/metadata"
+)
+
+// PartitionOf returns the partition of a coordinator's topic that has an id, or nil.
+func PartitionOf(image *metadata.Image, topic, id string) *metadata.Partition {
+	t := image.Topic(topic)
+	if t == nil {
+		return nil
+	}
+	return t.Partitions[PartitionFor(id, len(t.Partitions))]
+}
 
 // PartitionFor is Kafka's choice: the id's Java hash code, made positive, modulo the partitions.
 func PartitionFor(id string, partitions int) int32 {

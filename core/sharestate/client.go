@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
-	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/internal/groupfence"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -15,9 +15,10 @@ import (
 // Client asks the share coordinator, on whichever broker it is. What may succeed yet it tries again
 // for a while.
 type Client struct {
-	Env   *env.Env
-	Topic string
-	Image func() *metadata.Image
+	Env    *env.Env
+	NodeID int32
+	Topic  string
+	Image  func() *metadata.Image
 	// Create has the coordinator's topic created.
 	Create func()
 	// Send sends a request to a broker, this one perhaps, and gives its answer in a later turn.
@@ -36,18 +37,15 @@ func (c *Client) ask(k Key, make func() kmsg.Request, read func(kmsg.Response) i
 	c.try(&call{key: k, make: make, read: read, done: done}, 1, firstBackoff)
 }
 
-// askForGroup is ask for a group's coordinator. It does not retry after the group has moved.
-//
-// Counter-example without that:
-//  1. Coordinator A cannot reach the share coordinator to initialize or delete a state.
-//  2. B takes the group over. It deletes that state, or initializes it and the members consume.
-//  3. A's retry arrives. The deleted state is back, or the members' progress is lost.
+// askForGroup is ask for a group's coordinator. The request is valid only in that coordinator's term.
 func (c *Client) askForGroup(
-	k Key, make func() kmsg.Request, read func(kmsg.Response) int16, done func(error),
+	k Key, make func(groupfence.Term) kmsg.Request, read func(kmsg.Response) int16, done func(error),
 ) {
-	asker := c.leaderOf(config.ConsumerOffsets, k.Group)
-	isStale := func() bool { return c.leaderOf(config.ConsumerOffsets, k.Group) != asker }
-	c.try(&call{k, make, read, done, isStale}, 1, firstBackoff)
+	term := groupfence.TermOf(c.Image(), k.Group)
+	isStale := func() bool {
+		return term.Leader != c.NodeID || groupfence.TermOf(c.Image(), k.Group) != term
+	}
+	c.try(&call{k, func() kmsg.Request { return make(term) }, read, done, isStale}, 1, firstBackoff)
 }
 
 // call is a request and its retries.
@@ -110,16 +108,7 @@ func (c *Client) leader(k Key) int32 {
 	if c.Image().Topic(c.Topic) == nil {
 		c.Create()
 	}
-	return c.leaderOf(c.Topic, k.String())
-}
-
-// leaderOf is the leader of a key's partition in a coordinator's topic; -1 if there is none.
-func (c *Client) leaderOf(topic, key string) int32 {
-	t := c.Image().Topic(topic)
-	if t == nil {
-		return -1
-	}
-	p := t.Partitions[coordinator.PartitionFor(key, len(t.Partitions))]
+	p := coordinator.PartitionOf(c.Image(), c.Topic, k.String())
 	if p == nil {
 		return -1
 	}
@@ -128,8 +117,9 @@ func (c *Client) leaderOf(topic, key string) int32 {
 
 // Prepare begins the state of a key; see Coordinator.Initialize.
 func (c *Client) Prepare(k Key, stateEpoch int32, start int64, done func(error)) {
-	c.askForGroup(k, func() kmsg.Request {
+	c.askForGroup(k, func(term groupfence.Term) kmsg.Request {
 		req := kmsg.NewPtrInitializeShareGroupStateRequest()
+		term.Mark(&req.UnknownTags)
 		t, p := kmsg.NewInitializeShareGroupStateRequestTopic(), kmsg.NewInitializeShareGroupStateRequestTopicPartition()
 		p.Partition, p.StateEpoch, p.StartOffset = k.Partition, stateEpoch, start
 		t.TopicID, t.Partitions = k.Topic, append(t.Partitions, p)
@@ -194,8 +184,9 @@ func (c *Client) Write(k Key, w *Write, done func(error)) {
 
 // Forget deletes the state of a key; see Coordinator.Delete.
 func (c *Client) Forget(k Key, done func(error)) {
-	c.askForGroup(k, func() kmsg.Request {
+	c.askForGroup(k, func(term groupfence.Term) kmsg.Request {
 		req := kmsg.NewPtrDeleteShareGroupStateRequest()
+		term.Mark(&req.UnknownTags)
 		t, p := kmsg.NewDeleteShareGroupStateRequestTopic(), kmsg.NewDeleteShareGroupStateRequestTopicPartition()
 		p.Partition = k.Partition
 		t.TopicID, t.Partitions = k.Topic, append(t.Partitions, p)

@@ -2,10 +2,12 @@ package sharestate
 
 import (
 	"errors"
+	"reflect"
 	"testing"
 	"time"
 
 	"github.com/lockstep/lockstep/core/env"
+	"github.com/lockstep/lockstep/core/internal/groupfence"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/scheduler/virtual"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -23,7 +25,7 @@ func TestTheCoordinatorMayNotKnowATopicYet(t *testing.T) {
 	}{{"new", 1, nil, 3}, {"deleted", 9, kerr.UnknownTopicOrPartition, 1}} {
 		t.Run(test.name, func(t *testing.T) {
 			image := metadata.NewImage()
-			for i, name := range []string{"t", "states"} {
+			for i, name := range []string{"t", "states", "__consumer_offsets"} {
 				id := [16]byte{byte(i) + 1}
 				for _, r := range []metadata.Record{
 					&metadata.TopicRecord{Name: name, TopicID: id}, &metadata.PartitionRecord{TopicID: id, Leader: 1},
@@ -35,7 +37,7 @@ func TestTheCoordinatorMayNotKnowATopicYet(t *testing.T) {
 			}
 			world, sent := virtual.New(1), 0
 			c := &Client{
-				Env: &env.Env{Loop: world.Node(1)}, Topic: "states",
+				Env: &env.Env{Loop: world.Node(1)}, NodeID: 1, Topic: "states",
 				Image: func() *metadata.Image { return image },
 				Send: func(_ int32, req kmsg.Request, done func(kmsg.Response, error)) {
 					sent++
@@ -76,12 +78,12 @@ func TestAGroupsFormerCoordinatorRetriesNoChange(t *testing.T) {
 		"initialize": func(c *Client, done func(error)) { c.Prepare(Key{Group: "g"}, 1, 0, done) },
 		"delete":     func(c *Client, done func(error)) { c.Forget(Key{Group: "g"}, done) },
 	} {
-		imageWith := func(leader int32) *metadata.Image {
+		imageWith := func(epoch int32) *metadata.Image {
 			image := metadata.NewImage()
 			for i, name := range []string{"__consumer_offsets", "states"} {
 				id := [16]byte{byte(i) + 1}
 				if err := errors.Join(image.Apply(&metadata.TopicRecord{Name: name, TopicID: id}),
-					image.Apply(&metadata.PartitionRecord{TopicID: id, Leader: leader})); err != nil {
+					image.Apply(&metadata.PartitionRecord{TopicID: id, Leader: 1, LeaderEpoch: epoch})); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -89,9 +91,13 @@ func TestAGroupsFormerCoordinatorRetriesNoChange(t *testing.T) {
 		}
 		world, image, sent := virtual.New(1), imageWith(1), 0
 		c := &Client{
-			Env: &env.Env{Loop: world.Node(1)}, Topic: "states",
+			Env: &env.Env{Loop: world.Node(1)}, NodeID: 1, Topic: "states",
 			Image: func() *metadata.Image { return image },
-			Send: func(_ int32, _ kmsg.Request, done func(kmsg.Response, error)) {
+			Send: func(_ int32, req kmsg.Request, done func(kmsg.Response, error)) {
+				tags := reflect.ValueOf(req).Elem().FieldByName("UnknownTags").Addr().Interface()
+				if groupfence.Admits(imageWith(2), "g", tags.(*kmsg.Tags)) {
+					t.Errorf("%s: the request is valid in the next epoch", name)
+				}
 				if sent++; sent == 3 {
 					image = imageWith(2)
 				}
