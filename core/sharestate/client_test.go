@@ -112,3 +112,19 @@ func TestAGroupsFormerCoordinatorRetriesNoChange(t *testing.T) {
 		}
 	}
 }
+
+func TestABrokerThatDoesNotCoordinateAGroupSendsNoChange(t *testing.T) {
+	image, id := metadata.NewImage(), [16]byte{1}
+	if err := errors.Join(image.Apply(&metadata.TopicRecord{Name: "__consumer_offsets", TopicID: id}),
+		image.Apply(&metadata.PartitionRecord{TopicID: id, Leader: 2})); err != nil {
+		t.Fatal(err)
+	}
+	c := &Client{
+		NodeID: 1, Topic: "__consumer_offsets", Image: func() *metadata.Image { return image },
+		Send: func(_ int32, _ kmsg.Request, _ func(kmsg.Response, error)) { t.Error("it has sent one") },
+	}
+	var got error
+	if c.Forget(Key{Group: "g"}, func(err error) { got = err }); got != kerr.NotCoordinator {
+		t.Errorf("%v, want NOT_COORDINATOR", got)
+	}
+}

@@ -127,3 +127,13 @@ func TestAManifestKeepsItsFlagsApartFromItsGapAndItsOffset(t *testing.T) {
 		}
 	}
 }
+
+func TestARescueWritesTheMarkOfAMixedLogAgain(t *testing.T) {
+	s := mixedScene(t)
+	s.restart()
+	s.remove("directory")
+	s.must("rescue", s.log.relinker.rescue)
+	if !slices.Contains(s.disk.Names(), s.log.path(mixedFile)) {
+		t.Errorf("the log has the files %v", s.disk.Names())
+	}
+}

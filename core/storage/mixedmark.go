@@ -1,8 +1,9 @@
 package storage
 
-// Recovery changes the files that show that a log is mixed, and a crash may follow. So it first
-// creates an empty file that tells the next start. The manifest cannot hold that mark, because a
-// full disk withdraws it. Apache Kafka and older releases ignore the file.
+// Recovery changes the files that show that a log is mixed, and a crash may follow. So it creates
+// an empty file for the next start as soon as it knows. The manifest cannot hold that mark, because
+// a full disk withdraws it. Apache Kafka and older releases ignore the file and keep the log, so the
+// mark is still valid after they have run.
 
 const mixedFile = "mixed-files"
 

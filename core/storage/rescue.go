@@ -110,6 +110,10 @@ func (r *relinker) writeDir(done func(error)) {
 	steps(done,
 		func(next func(error)) { d.Mkdir(l.dir, next) },
 		list,
+		ifMissing(mixedFile, func(next func(error)) {
+			l.manifest.mixed.isSaved = false
+			l.manifest.saveMark(next)
+		}),
 		ifMissing(partitionMetadataFile, func(next func(error)) {
 			content := marshalPartitionMetadata(l.topicID)
 			WriteFileAtomic(d, l.path(partitionMetadataFile), content, next)
@@ -118,10 +122,6 @@ func (r *relinker) writeDir(done func(error)) {
 		ifMissing(ManifestFile, func(next func(error)) {
 			l.manifest.stored = manifest{generation: l.manifest.stored.generation}
 			l.manifest.save(next)
-		}),
-		ifMissing(mixedFile, func(next func(error)) {
-			l.manifest.mixed.isSaved = false
-			l.manifest.saveMark(next)
 		}),
 		func(next func(error)) { d.SyncDir(path.Dir(l.dir), next) })
 }
