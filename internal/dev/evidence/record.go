@@ -84,11 +84,15 @@ func newAttempt(commit string, s step) attempt {
 	return attempt{Commit: commit, Command: s.command, result: result{Outcome: pending}}
 }
 
-// repeatOn makes the steps that check the core run again on a later commit, with its seeds.
+// repeatOn makes the steps that check the core run again on a later commit, with its seeds. The
+// steps that have not run yet move to that commit too.
 func (r *record) repeatOn(commit string, steps []step) error {
 	for _, e := range r.Steps {
 		i := slices.IndexFunc(steps, func(s step) bool { return s.name == e.Name })
-		if i < 0 || !steps[i].checksCore || e.Commit == commit {
+		if i < 0 || e.Commit == commit {
+			continue
+		}
+		if !steps[i].checksCore && e.Outcome != pending {
 			continue
 		}
 		if e.isOpen() && e.Replay == nil { // a failure that its replay has not passed stays open

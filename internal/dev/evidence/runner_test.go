@@ -260,3 +260,15 @@ func TestAScoreRunsOnHEADAndReplacesTheEarlierOne(t *testing.T) {
 	}
 	expect(t, page, err, nil, "| 2 of 4 (50 %) | 1 (25 %) |")
 }
+
+func TestAStepThatHasNotRunMovesToTheLaterCommit(t *testing.T) {
+	anyLine := readLines(`(.+)`)
+	run := inRepository(t,
+		step{name: "a", read: anyLine, command: "cat version"},
+		step{name: "b", read: anyLine, command: "cat version"})
+	page, err := run(t.Context(), options{only: []string{"a"}})
+	expect(t, page, err, nil)
+	commit(t, "new")
+	page, err = run(t.Context(), options{again: true})
+	expect(t, page, err, nil, "a              passed: old", "b              passed: new")
+}
