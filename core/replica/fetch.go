@@ -234,11 +234,11 @@ func (op *delayedFetch) readPartition(i int, first bool) error {
 		op.describe(part, p)
 		return nil // the fetch is not noted: what it names will be truncated
 	}
-	leo := p.log.LogEndOffset()
+	leo, validUpTo := p.log.LogEndOffset(), p.log.LogEndOffset()
 	if f != nil {
-		leo = p.log.FetchableEnd()
+		leo, validUpTo = p.log.FetchableEnd(), p.endForFollowers()
 	}
-	if e.Offset < p.log.LogStartOffset() || e.Offset > leo {
+	if e.Offset < p.log.LogStartOffset() || e.Offset > validUpTo {
 		return kerr.OffsetOutOfRange
 	}
 	if f != nil && p.mustRestore(e.Offset) {

@@ -86,7 +86,22 @@ func (p *Partition) latestOffset(q *ListOffsetQuery) ListOffsetResult {
 	if q.ReplicaID == consumerID && !p.isEndKnown(q) {
 		return noOffset(kerr.OffsetNotAvailable)
 	}
-	return ListOffsetResult{Timestamp: -1, Offset: p.readableEnd(q), LeaderEpoch: p.leaderEpoch}
+	end := p.readableEnd(q)
+	if q.ReplicaID != consumerID {
+		end = p.endForFollowers()
+	}
+	return ListOffsetResult{Timestamp: -1, Offset: end, LeaderEpoch: p.leaderEpoch}
+}
+
+// endForFollowers is the highest offset at which a follower's log may end. It includes the batches
+// of earlier epochs that this leader is still writing, because a follower may have them already.
+//
+// Counter-example without those:
+//  1. B is elected while it writes offsets 3 to 5. A fetches at 6, and gets OFFSET_OUT_OF_RANGE.
+//  2. A truncates to 3. B ends its write, and then counts another fetch that A had sent at 6.
+//  3. B commits offset 5, although A is in the ISR and lacks it.
+func (p *Partition) endForFollowers() int64 {
+	return max(p.log.FetchableEnd(), min(p.lead.epochStart, p.log.NextOffset()))
 }
 
 // onLookup makes the answer of a lookup by timestamp. What was found at or above the readable end is not there yet for

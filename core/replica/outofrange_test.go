@@ -70,3 +70,32 @@ func TestAFollowerResetsOnlyAConsumerThatKnowsItsLeaderEpoch(t *testing.T) {
 		}
 	}
 }
+
+func TestALeaderThatStillWritesInheritedRecordsHasNoFollowerTruncateThem(t *testing.T) {
+	c := newCluster(t, 3, nil)
+	c.mustProduce(c.nodes[1], -1, "a")
+	a, b := c.nodes[1].partition(), c.nodes[2].partition()
+	c.nodes[2].disk.Freeze()
+	c.mustProduce(c.nodes[1], 1, "b")
+	c.until("B is writing", func() bool { return b.log.NextOffset() == 2 })
+	c.change(2)
+	c.publish(1, 2, 3)
+	c.run(500 * time.Millisecond)
+	if !b.IsLeader() || b.log.FetchableEnd() != 1 {
+		t.Fatalf("B does not lead with an unwritten record: %s", c.describe())
+	}
+	if end := a.log.NextOffset(); end != 2 {
+		t.Errorf("A has truncated to %d", end)
+	}
+	var listed ListOffsetResult
+	query := ListOffsetQuery{Timestamp: latestTimestamp, CurrentLeaderEpoch: noEpoch, ReplicaID: 1}
+	c.nodes[2].m.ListOffset(tp, query, func(r ListOffsetResult) { listed = r })
+	if listed.Offset != 2 {
+		t.Errorf("B lists the end %d (%v), want 2", listed.Offset, listed.Err)
+	}
+	if hw := b.log.HighWatermark(); hw > 1 {
+		t.Errorf("B has committed %d before its write", hw)
+	}
+	c.nodes[2].disk.Thaw()
+	c.until("B commits the record", func() bool { return b.log.HighWatermark() == 2 })
+}
