@@ -37,8 +37,9 @@ func (c *conn) HungUp(network.Conn) {
 		return
 	}
 	c.isDraining = true
-	c.abandon()
-	c.net.SetReading(true)
+	if c.abandon(); c.isDraining { // else one of its requests has closed it
+		c.net.SetReading(true)
+	}
 }
 
 // abandon ends all waits of a connection that takes no more responses.
