@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/scheduler"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -21,12 +22,29 @@ func (c *Coordinator) watch(t *transaction) {
 	}
 }
 
+// opening tells a transaction from its producer's other ones.
+type opening struct {
+	producer  Producer
+	startedMs int64
+}
+
 // abortLate aborts the transactions that have been open for longer than their producers asked for, and fences those.
+//
+// It also measures that time on the monotonic clock. A transaction that began while a wall clock
+// was an hour ahead would otherwise block read_committed consumers for that hour.
 func (c *Coordinator) abortLate() {
 	c.abort = nil
 	c.shards.each(func(m *machine) {
+		before, now := m.seenOpen, c.env.Loop.Now()
+		m.seenOpen = map[opening]scheduler.Instant{}
 		for _, t := range m.list(func(t *transaction) bool { return t.state == Ongoing }) {
-			if t.isLate(m.nowMs()) {
+			key := opening{t.producer, t.startedMs}
+			seenAt, wasSeen := before[key]
+			if !wasSeen {
+				seenAt = now
+			}
+			m.seenOpen[key] = seenAt
+			if t.isLate(max(m.nowMs(), t.startedMs+now.Sub(seenAt).Milliseconds())) {
 				m.fence(t, event.ReasonTransactionTimeout, func(error) {}) // refused: the next time
 			}
 			c.watch(t)

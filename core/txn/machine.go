@@ -25,6 +25,7 @@ type machine struct {
 	endings     map[string]*ending // markers under way, by transactional id
 	gone        bool
 	gauge       *statelimit.Gauge
+	seenOpen    map[opening]scheduler.Instant // when abortLate first saw each open transaction
 }
 
 func newMachine(c *Coordinator, l log) *machine {

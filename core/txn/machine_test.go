@@ -559,6 +559,21 @@ func TestTransactionThatIsLateIsAborted(t *testing.T) {
 	}
 }
 
+func TestTransactionThatBeganWhileTheClockWasAheadIsAbortedInTime(t *testing.T) {
+	s := newStage(t, 2)
+	s.loop.SetWallClock(time.Hour)
+	s.must("add", s.add(s.must("init", s.init(nil), nil), 2, 0), nil)
+	s.loop.SetWallClock(0)
+	s.world.RunUntil(s.world.Now().Add(59 * time.Second))
+	if s.commit(); s.state() != Ongoing {
+		t.Fatal("aborted early")
+	}
+	s.world.RunUntil(s.world.Now().Add(4 * time.Second))
+	if s.commit(); s.state() != PrepareAbort {
+		t.Error(s.state())
+	}
+}
+
 func TestTransactionThatIsLateAfterALongLoadIsAborted(t *testing.T) {
 	s := newStage(t, 2)
 	s.must("add", s.add(s.must("init", s.init(nil), nil), 2, 0), nil)

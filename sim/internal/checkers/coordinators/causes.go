@@ -51,6 +51,8 @@ type shard struct {
 	store   *coordlog.Store
 	groups  map[string]*liveGroup
 	txns    map[string]*coordlog.Transaction
+	// openedAt is when the coordinator began or loaded the last transaction of an id.
+	openedAt map[string]scheduler.Instant
 	// pendingUntil is the end of the last batch before which a group had offsets in a transaction.
 	pendingUntil map[string]int64
 }
@@ -125,7 +127,7 @@ func (c *Causes) onLoaded(r *logmodel.Replica, _ *event.Event) {
 	s := &shard{
 		server: c.server(r.Node.ID), log: l, replica: r, store: l.replay(r, r.End),
 		groups: map[string]*liveGroup{}, txns: map[string]*coordlog.Transaction{},
-		pendingUntil: map[string]int64{},
+		pendingUntil: map[string]int64{}, openedAt: map[string]scheduler.Instant{},
 	}
 	s.shards[r.Partition.ID] = s
 	for _, change := range coordlog.NewStore(l.kind).Diff(s.store) {
@@ -165,6 +167,9 @@ func (s *shard) apply(change coordlog.Change, now scheduler.Instant) {
 	case change.New == nil:
 		delete(s.txns, owner)
 	default:
+		if isOngoing(change.New.Txn) && !isOngoing(s.txns[owner]) {
+			s.openedAt[owner] = now
+		}
 		s.txns[owner] = change.New.Txn
 	}
 }

@@ -54,6 +54,7 @@ func (c *Causes) txnObjection(
 	case !isPrepared(is) || isPrepared(was) || s.isAsked(id, ends):
 	case is.State == logmodel.TxnPrepareCommit:
 		return "committed a transaction without such an EndTxn"
+	case isLate(was, was.Started+c.Now.Sub(s.openedAt[id]).Milliseconds()): // in true time
 	case !s.isAsked(id, initializes) && !isLate(was, now+c.fenceSlack(was)):
 		return "aborted a transaction before its timeout, though no request asks for that"
 	}
