@@ -5,6 +5,7 @@ package simseam
 
 import (
 	"errors"
+	"fmt"
 	"iter"
 	"math/rand/v2"
 	"slices"
@@ -140,8 +141,9 @@ type core struct {
 // StartCore implements seam.Host. The directories must be of this package.
 func (h *Host) StartCore(dirs []seam.Dir) (seam.Core, error) {
 	e := &env.Env{Loop: h.loop, Event: event.Discard}
+	stream := fmt.Sprint("backup/", int64(h.loop.Now()), "/") // a repeated command draws other ids
 	e.Rand = func(purpose string) *rand.Rand {
-		return virtual.Rand(h.loop.World().Seed()+uint64(h.loop.ID()), "backup/"+purpose)
+		return virtual.Rand(h.loop.World().Seed()+uint64(h.loop.ID()), stream+purpose)
 	}
 	for _, dir := range dirs {
 		e.Disks = append(e.Disks, dir.(*Dir).disk)

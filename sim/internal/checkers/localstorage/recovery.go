@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
@@ -19,6 +20,9 @@ const cleanMark = ".kafka_cleanshutdown"
 // for closed, and trust what no sync has made durable.
 func (c *Checker) checkCleanMark(n *logmodel.Node) {
 	if n.Registered < 0 || !n.Serves || n.Stopping {
+		return
+	}
+	if c.Harms.OfFile(harm.DamagedFile, n.ID, cleanMark) != nil { // a fault has put an old one back
 		return
 	}
 	check := c.ledger.Compare(judge.I13)
