@@ -18,7 +18,7 @@ func (p *Partition) BeginRound() int64 {
 	}
 	p.lead.round++
 	p.activateIdle()
-	if p.log.NextOffset() == p.log.FetchableEnd() { // else the end of the write wakes them
+	if p.log.NextOffset() == p.endForFollowers() { // else the end of the write wakes them
 		p.followerFetches.wakeAll()
 	}
 	return p.lead.round

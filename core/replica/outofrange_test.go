@@ -71,19 +71,35 @@ func TestAFollowerResetsOnlyAConsumerThatKnowsItsLeaderEpoch(t *testing.T) {
 	}
 }
 
-func TestALeaderThatStillWritesInheritedRecordsHasNoFollowerTruncateThem(t *testing.T) {
-	c := newCluster(t, 3, nil)
+// electWhileWriting makes B the leader while it writes offset 1, which its followers have.
+func electWhileWriting(t *testing.T) *cluster {
+	c := newCluster(t, 3, coordinated)
 	c.mustProduce(c.nodes[1], -1, "a")
-	a, b := c.nodes[1].partition(), c.nodes[2].partition()
+	b := c.nodes[2].partition()
 	c.nodes[2].disk.Freeze()
 	c.mustProduce(c.nodes[1], 1, "b")
 	c.until("B is writing", func() bool { return b.log.NextOffset() == 2 })
 	c.change(2)
 	c.publish(1, 2, 3)
-	c.run(500 * time.Millisecond)
+	c.run(200 * time.Millisecond)
 	if !b.IsLeader() || b.log.FetchableEnd() != 1 {
 		t.Fatalf("B does not lead with an unwritten record: %s", c.describe())
 	}
+	return c
+}
+
+func TestALeaderThatStillWritesInheritedRecordsEndsARoundAtOnce(t *testing.T) {
+	c := electWhileWriting(t)
+	b, round := c.nodes[2].partition(), int64(0)
+	c.nodes[2].loop.Post(func() { round = b.BeginRound() })
+	if c.run(10 * time.Millisecond); !b.HasLedThrough(round) {
+		t.Error("the followers have not confirmed the round")
+	}
+}
+
+func TestALeaderThatStillWritesInheritedRecordsHasNoFollowerTruncateThem(t *testing.T) {
+	c := electWhileWriting(t)
+	a, b := c.nodes[1].partition(), c.nodes[2].partition()
 	if end := a.log.NextOffset(); end != 2 {
 		t.Errorf("A has truncated to %d", end)
 	}
