@@ -91,7 +91,7 @@ func foresee(o *options) (*forecast, int) {
 	soon, expired, unreadable := checkCertificates(cfg, time.Now())
 	short, missing := checkMachine(cfg, time.Now())
 	f.Warnings = slices.Concat(f.Warnings, soon, short, checkNames(cfg), checkQuorum(cfg),
-		checkStoreSettings(cfg))
+		checkStoreSettings(cfg), checkHTTPPort(cfg))
 	var malformed error
 	f.Store, malformed = foreseeStore(cfg)
 	if f.Store != nil && f.Store.Versioned {
@@ -181,6 +181,21 @@ func checkPorts(cfg *config.Config) (err error) {
 		try.Close()
 	}
 	return err
+}
+
+// checkHTTPPort returns a warning and no error, because a node starts without that port.
+func checkHTTPPort(cfg *config.Config) (warnings []string) {
+	address, _ := cfg.Value("http.listeners")
+	if address == "" {
+		return nil
+	}
+	try, err := net.Listen("tcp", address)
+	if err != nil {
+		return []string{fmt.Sprintf("the node would serve no metrics and health checks: %v. Set "+
+			"http.listeners to a free HOST:PORT", err)}
+	}
+	try.Close()
+	return nil
 }
 
 func (f *forecast) text() string {

@@ -100,3 +100,21 @@ func TestLogDirectoryThatDependsOnTheFolderIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckWarnsOfAnHTTPPortThatTheNodeCannotOpen(t *testing.T) {
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	text := "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0\nlog.dirs=" + t.TempDir() + "\n"
+	for address, wantsWarning := range map[string]bool{ // order: each alone
+		"127.0.0.1:0": false, "http://127.0.0.1:0": true, "9094": true, taken.Addr().String(): true,
+	} {
+		f, code := checked(t, text+"http.listeners="+address+"\n")
+		warns := strings.Contains(strings.Join(f.Warnings, "\n"), "Set http.listeners")
+		if code != exitOK || warns != wantsWarning {
+			t.Errorf("http.listeners=%s: exit code %d, warnings %q", address, code, f.Warnings)
+		}
+	}
+}
