@@ -26,7 +26,8 @@ const (
 // finding is a failure of the run.
 type finding struct {
 	label          // zero: it has not been examined
-	name    string // of the step and the case
+	step    string // without the number of its part
+	which   string // the seed or mutant; empty for a step as a whole
 	reason  string
 	isFixed bool // its replay has passed on a later build
 	isFlaky bool // it has passed on the same build
@@ -48,7 +49,7 @@ func (e *attempt) findings(stepName string) (all []finding) {
 		failures = []failure{{Reason: e.Summary}}
 	}
 	for _, f := range failures {
-		found := finding{name: strings.TrimSuffix(stepName+", "+f.Case, ", "), reason: f.Reason}
+		found := finding{step: kindOf(stepName), which: f.Case, reason: f.Reason}
 		if l := e.Labels[f.Case]; l.In == inBroker || l.In == inCheck {
 			found.label = l
 		}
@@ -83,7 +84,10 @@ func sumUp(all []finding) string {
 	for _, kind := range []struct {
 		in   place
 		text string
-	}{{inBroker, "Bugs of the broker"}, {inCheck, "Faults of a check"}, {"", "Not examined yet"}} {
+	}{
+		{inBroker, "From bugs of the broker"}, {inCheck, "From faults of a check"},
+		{"", "Not examined yet"},
+	} {
 		n, open := 0, 0
 		for _, f := range all {
 			if f.In == kind.in {
@@ -105,23 +109,39 @@ func sumUp(all []finding) string {
 	return text
 }
 
+// findingTable has one row for the failures of a step that have the same text and state.
 func findingTable(all []finding) string {
 	if len(all) == 0 {
 		return "There were none.\n"
 	}
-	text := "| Found by | Fault of | What happened | State |\n|---|---|---|---|\n"
+	type row struct{ step, cells string }
+	var rows []row
+	cases := map[row][]string{}
 	for _, f := range all {
-		in, state := "not examined", "**open**"
-		if f.In != "" {
-			in = "the " + string(f.In)
+		r := row{f.step, f.cells()}
+		if cases[r] == nil {
+			rows = append(rows, r)
 		}
-		if f.isFixed {
-			state = "fixed"
-		} else if f.isFlaky {
-			state = "**open**; it passed when it was repeated"
-		}
-		text += fmt.Sprintf("| %s | %s | %s | %s |\n", f.name, in,
-			cmp.Or(f.Text, plain.Replace(f.reason)), state)
+		cases[r] = append(cases[r], f.which)
+	}
+	text := "| Found by | Fault of | What happened | State |\n|---|---|---|---|\n"
+	for _, r := range rows {
+		foundBy := strings.TrimRight(r.step+" "+strings.Join(cases[r], ", "), ", ")
+		text += fmt.Sprintf("| %s | %s |\n", foundBy, r.cells)
 	}
 	return text
+}
+
+// cells returns the last three cells of the finding's row.
+func (f finding) cells() string {
+	in, state := "not examined", "**open**"
+	if f.In != "" {
+		in = "the " + string(f.In)
+	}
+	if f.isFixed {
+		state = "fixed"
+	} else if f.isFlaky {
+		state = "**open**; it passed when it was repeated"
+	}
+	return in + " | " + cmp.Or(f.Text, plain.Replace(f.reason)) + " | " + state
 }

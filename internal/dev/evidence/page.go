@@ -29,7 +29,8 @@ var plain = strings.NewReplacer("|", `\|`, "<", "&lt;", "\n", " ", "*", `\*`, "_
 func (r *record) page(plan []step) string {
 	findings := r.findings()
 	return strings.NewReplacer(
-		"VERSION", r.Version, "SUMMARY", r.unfinished()+sumUp(findings), "BUILDS", r.builds(),
+		"VERSION", r.Version, "SUMMARY", r.unfinished()+sumUp(findings),
+		"BUILDS", r.builds()+r.earlierSeeds(),
 		"DURABILITY\n", r.table(plan, durability), "AVAILABILITY\n", r.table(plan, availability),
 		"CLIENTS\n", r.table(plan, clients), "CHECKS\n", r.table(plan, checks),
 		"SCORES\n", r.scoreTable(), "FINDINGS\n", findingTable(findings),
@@ -105,7 +106,7 @@ func (r *record) builds() string {
 		if steps[counted.Build] == nil {
 			builds = append(builds, counted.Build)
 		}
-		steps[counted.Build] = append(steps[counted.Build], strings.TrimRight(e.Name, "-0123456789"))
+		steps[counted.Build] = append(steps[counted.Build], kindOf(e.Name))
 		if !slices.Contains(machines, counted.Hardware) {
 			machines = append(machines, counted.Hardware)
 		}
@@ -122,3 +123,23 @@ func (r *record) builds() string {
 	}
 	return text
 }
+
+// earlierSeeds accounts for the seeds that a later build has replaced in the tables.
+func (r *record) earlierSeeds() string {
+	seeds := 0
+	for _, e := range r.Steps {
+		for _, a := range e.Before {
+			if a.Seeds != nil {
+				seeds += a.Seeds.Passed + a.Seeds.Failed + a.Seeds.Inconclusive
+			}
+		}
+	}
+	if seeds == 0 {
+		return ""
+	}
+	return fmt.Sprintf("\nThe count of failures includes %s other seeds, which ran before the last "+
+		"fixes.", thousands(seeds))
+}
+
+// kindOf returns a step's name without the number of its part.
+func kindOf(stepName string) string { return strings.TrimRight(stepName, "-0123456789") }

@@ -28,3 +28,16 @@ func TestThePartsOfTheSeedsShareARow(t *testing.T) {
 	}
 	expect(t, r.page(plan), nil, nil, "| 9,000 passed, 9 failed, 0 inconclusive; others not run yet |")
 }
+
+func TestFailuresWithOneCauseShareARowAndEarlierSeedsAreCounted(t *testing.T) {
+	plan := fullPlan("a")
+	r := newRecord("a", plan)
+	for i, seed := range []string{"7", "8"} {
+		earlier := attempt{Labels: map[string]label{seed: {inBroker, "A loss."}}}
+		earlier.Failures = []failure{{Case: seed}}
+		earlier.Seeds = &seedCounts{Passed: 997, Failed: 1, Inconclusive: 2}
+		r.Steps[i].Before = []attempt{earlier}
+	}
+	expect(t, r.page(plan), nil, nil,
+		"| seeds 7, 8 | the broker | A loss. | **open** |", "includes 2,000 other seeds")
+}

@@ -125,12 +125,12 @@ func realProcesses() []step {
 
 func plantedBugs(commit string) []step {
 	tierA := mutantsStep("mutants-a", "1m", "--tier A")
-	tierA.title = "Default seeds search for each bug of tier A for a CPU minute"
+	tierA.title = "Random seeds search for each of the common ones (tier A) for a CPU minute"
 	tierA.example = "lockstep mutants --default-seeds --tier A"
 	sample := mutantsStep("mutants-sample", fmt.Sprint(sampleMinutes, "m"), sampleOfMutants(commit))
-	sample.title = fmt.Sprintf("The same for %d of the rarer ones, for %d minutes each",
+	sample.title = fmt.Sprintf("The same for %d rare ones (tiers B and C), for %d minutes each",
 		sampledMutants, sampleMinutes)
-	sample.example = fmt.Sprintf("lockstep mutants --default-seeds --budget %dm ID", sampleMinutes)
+	sample.example = fmt.Sprintf("lockstep mutants --default-seeds --budget %dm MUTANT", sampleMinutes)
 	return []step{
 		{
 			name: "fuzz-examples", question: checks, command: "make fuzz-examples", read: readLog,

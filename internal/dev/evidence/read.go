@@ -112,7 +112,7 @@ func readDamages(o output) result {
 	if l.Damages == 0 || l.Passed != l.Damages {
 		r.Outcome = failed
 	}
-	r.Summary = fmt.Sprintf("%s of %s damages passed", thousands(l.Passed), thousands(l.Damages))
+	r.Summary = fmt.Sprintf("%s of %s cases passed", thousands(l.Passed), thousands(l.Damages))
 	return r
 }
 
@@ -129,8 +129,8 @@ func readOutages(o output) result {
 	if e.Verdict != "passed" {
 		r.Outcome = failed
 	}
-	r.Summary = fmt.Sprintf("%s of %s cases failed, and %s changed nothing", thousands(e.Failed),
-		thousands(e.Cases), thousands(e.NoEffect))
+	r.Summary = fmt.Sprintf("%s of %s cases failed; in %s the fault had no effect",
+		thousands(e.Failed), thousands(e.Cases), thousands(e.NoEffect))
 	return r
 }
 

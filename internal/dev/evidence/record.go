@@ -168,13 +168,13 @@ func (r *record) count(o outcome) (n int) {
 	return n
 }
 
-// summary counts the steps by their first outcome.
+// summary counts the steps by their outcome before any replay.
 func (r *record) summary() string {
 	var counts []string
 	for _, o := range []outcome{passed, failed, cutOff, skipped, pending} {
 		counts = append(counts, fmt.Sprint(r.count(o), " ", o))
 	}
-	return fmt.Sprintf("Build %.8s, %d steps: %s.", r.Commit, len(r.Steps), strings.Join(counts, ", "))
+	return fmt.Sprintf("%d steps: %s. %s", len(r.Steps), strings.Join(counts, ", "), r.builds())
 }
 
 // store saves one step, and keeps what other calls have saved meanwhile.

@@ -92,7 +92,7 @@ func TestAFailureStaysOnRecordNextToItsReplay(t *testing.T) {
 			again:   `echo '{"seeds":1}'; test %s = 7 && grep -q new version`})
 	page, err := run(t.Context(), options{})
 	expect(t, page, err, errFailed, "0 passed, 2 failed", "Not examined yet: 2, **of which 2 still open**",
-		`| seeds-1, 7 | not examined | a\|b | **open** |`)
+		`| seeds 7 | not examined | a\|b | **open** |`)
 	page, err = run(t.Context(), options{replay: true})
 	expect(t, page, err, errFailed, "failed: 0 of 1 cases pass")
 	commit(t, "new")
@@ -106,8 +106,8 @@ func TestAFailureStaysOnRecordNextToItsReplay(t *testing.T) {
 	expect(t, "", recorded.Read(recordFile, &r), nil)
 	r.Steps[0].Labels = map[string]label{"": {inCheck, "A typo."}}
 	r.Steps[1].Labels = map[string]label{"7": {inBroker, "A loss."}}
-	expect(t, r.page(nil), nil, nil, "The checks found 2 failures:\n\n- Bugs of the broker: 1, fixed.\n"+
-		"- Faults of a check: 1, fixed.\n", "| seeds-1, 7 | the broker | A loss. | fixed |")
+	expect(t, r.page(nil), nil, nil, "The checks found 2 failures:\n\n- From bugs of the broker: 1, fixed.\n"+
+		"- From faults of a check: 1, fixed.\n", "| seeds 7 | the broker | A loss. | fixed |")
 }
 
 func TestChecksOfTheCoreRunAgainOnALaterCommitAndKeepTheirFailures(t *testing.T) {
@@ -128,7 +128,7 @@ func TestChecksOfTheCoreRunAgainOnALaterCommitAndKeepTheirFailures(t *testing.T)
 	page, err = run(t.Context(), options{replay: true})
 	expect(t, page, err, nil)
 	page, err = run(t.Context(), options{again: true})
-	expect(t, page, err, nil, "| seeds-1 | 9 passed, 0 failed", "| seeds-1, 7 |",
+	expect(t, page, err, nil, "| seeds-1 | 9 passed, 0 failed", "| seeds 7 |",
 		"The results are of build "+first,
 		"These steps are of build "+shell(t, "git rev-parse HEAD")[:8]+": seeds.")
 }
@@ -138,7 +138,7 @@ func TestAReplayThatIsCutOffEndsTheFailure(t *testing.T) {
 		command: `echo '{"mutants":1,"reports":[{"id":"M","tier":"B"}]}'`,
 		again:   `echo '{"mutants":1,"reports":[{"id":"%s","tier":"C"}]}'`})
 	page, err := run(t.Context(), options{})
-	expect(t, page, err, errFailed, "| mutants, M | not examined | default seeds missed the mutant |")
+	expect(t, page, err, errFailed, "| mutants M | not examined | default seeds missed the mutant |")
 	page, err = run(t.Context(), options{replay: true})
 	expect(t, page, err, nil, "1 failed", "cut off: 0 of 1 cases pass; not found: M", "1 still open")
 }
@@ -207,10 +207,10 @@ func TestCasesThatOnlyAReplayNamesStayOnThePage(t *testing.T) {
 	expect(t, page, err, errFailed)
 	commit(t, "new")
 	page, err = run(t.Context(), options{replay: true})
-	expect(t, page, err, errFailed, "| seeds-1, 7 |")
+	expect(t, page, err, errFailed, "| seeds 7 |")
 	commit(t, "newer")
 	page, err = run(t.Context(), options{replay: true})
-	expect(t, page, err, nil, "| seeds-1, 7 |", "Not examined yet: 2, fixed")
+	expect(t, page, err, nil, "| seeds 7 |", "Not examined yet: 2, fixed")
 }
 
 func TestTwoCallsKeepEachOthersResults(t *testing.T) {
@@ -244,10 +244,10 @@ func TestAScoreRunsOnHEADAndReplacesTheEarlierOne(t *testing.T) {
 		t.Error("an unknown score was accepted")
 	}
 	page, err = score("blind")
-	expect(t, page, err, nil, "| 1 of 4 (25 %) | not labelled yet |")
+	expect(t, page, err, nil, "| 1 of 4 (25 %) | 1 (25 %) | not labelled yet | 85 % found |")
 	commit(t, "new")
 	page, err = score("blind")
-	expect(t, page, err, nil, "| 2 of 4 (50 %) | not labelled yet |")
+	expect(t, page, err, nil, "| 2 of 4 (50 %) | 2 (50 %) | not labelled yet |")
 
 	var r record
 	expect(t, "", recorded.Read(recordFile, &r), nil)
@@ -258,7 +258,7 @@ func TestAScoreRunsOnHEADAndReplacesTheEarlierOne(t *testing.T) {
 	if page, err = run(t.Context(), options{}); strings.Contains(page, "1 of 4") {
 		t.Errorf("the page has an earlier score:\n%s", page)
 	}
-	expect(t, page, err, nil, "| 2 of 4 (50 %) | 1 (25 %) |")
+	expect(t, page, err, nil, "| 2 of 4 (50 %) | 2 (50 %) | 1 (25 %) | 85 % found: **missed** |")
 }
 
 func TestAStepThatHasNotRunMovesToTheLaterCommit(t *testing.T) {

@@ -28,39 +28,56 @@ type survivor struct {
 }
 
 // goals are for the page. A score may miss its goal.
-var goals = map[string]struct{ bugs, goal, command string }{
+var goals = map[string]struct {
+	bugs, text string
+	isMet      func(found, harmful float64) bool // in percent
+}{
 	"blind": {
 		"Bugs by a model that has not read the simulator", "85 % found",
-		"lockstep mutants --budget 2m sim/mutant/blind",
+		func(found, _ float64) bool { return found >= 85 },
 	},
 	"mechanical": {
 		"Random small changes of the core", "at most 5 % harmful misses",
-		"lockstep mutants --budget 20s --sample 200",
+		func(_, harmful float64) bool { return harmful <= 5 },
 	},
 }
 
-func (s score) describeHarmful() string {
-	harmful := 0
+// harmful counts the harmful survivors. It returns false if a survivor has no label.
+func (s score) harmful() (n int, isLabelled bool) {
 	for _, missed := range s.Survivors {
 		if missed.Reason == "" {
-			return "not labelled yet"
+			return 0, false
 		}
 		if missed.Harmful {
-			harmful++
+			n++
 		}
 	}
-	return fmt.Sprintf("%d (%.0f %%)", harmful, s.percent(harmful))
+	return n, true
 }
 
 func (s score) percent(n int) float64 { return 100 * float64(n) / float64(s.Mutants) }
 
+func (s score) share(n int) string { return fmt.Sprintf("%d (%.0f %%)", n, s.percent(n)) }
+
 func (r *record) scoreTable() string {
-	var b strings.Builder
-	b.WriteString("| Bugs | Found | Harmful misses | Goal | Command |\n|---|---|---|---|---|\n")
+	text := "| Bugs | Found | Found first by seeds or assertions | Harmful misses | Goal | Command |\n" +
+		"|---|---|---|---|---|---|\n"
 	for _, s := range r.Scores {
-		found, g := s.Mutants-len(s.Survivors), goals[s.Name]
-		fmt.Fprintf(&b, "| %s | %d of %d (%.0f %%) | %s | %s | `%s` |\n",
-			g.bugs, found, s.Mutants, s.percent(found), s.describeHarmful(), g.goal, g.command)
+		text += s.row()
 	}
-	return b.String()
+	return text
+}
+
+func (s score) row() string {
+	found, g := s.Mutants-len(s.Survivors), goals[s.Name]
+	misses, goal := "not labelled yet", g.text
+	if harmful, isLabelled := s.harmful(); isLabelled {
+		misses = s.share(harmful)
+		if !g.isMet(s.percent(found), s.percent(harmful)) {
+			goal += ": **missed**"
+		}
+	}
+	command, _, _ := strings.Cut(strings.Replace(s.Command, " --json", "", 1), " --out")
+	return fmt.Sprintf("| %s | %d of %d (%.0f %%) | %s | %s | %s | `%s` |\n", g.bugs, found, s.Mutants,
+		s.percent(found), s.share(found-s.FoundBy["unit test"]), misses, goal, command)
 }
