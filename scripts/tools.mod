@@ -2,7 +2,7 @@
 // that programs which import Lockstep do not depend on them.
 module tools
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	github.com/rhysd/actionlint/cmd/actionlint

@@ -5,15 +5,15 @@ runs:
   steps:
     - uses: actions/setup-go@v7
       with:
-        go-version: "1.26"
+        go-version: "1.27"
         cache: false # each job has its own builds, and so its own cache
     - uses: actions/setup-node@v7
       with:
-        node-version: 20
+        node-version: 26
     - uses: actions/setup-java@v5
       with:
         distribution: temurin
-        java-version: 17
+        java-version: 25
     - uses: mamba-org/setup-micromamba@v3
     - run: |
         sudo apt-get update -qq

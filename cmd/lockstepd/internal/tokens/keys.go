@@ -39,7 +39,7 @@ func parseKeys(text []byte) (keys []key, err error) {
 func parseKey(raw []byte) (key, bool) {
 	var m jwkset.JWKMarshal
 	if json.Unmarshal(raw, &m) != nil || m.USE != "" && m.USE != jwkset.UseSig ||
-		len(m.KEYOPS) > 0 && !slices.Contains(m.KEYOPS, jwkset.KeyOpsVerify) {
+		len(m.KEYOPS) > 0 && !slices.Contains(m.KEYOPS, jwkset.KeyOpVerify) {
 		return key{}, false
 	}
 	// Only the key's numbers count. Providers send x5c and x5t in forms that do not validate, and
@@ -49,8 +49,8 @@ func parseKey(raw []byte) (key, bool) {
 		KTY: m.KTY, CRV: m.CRV,
 		N: base64URL(m.N), E: base64URL(m.E), X: base64URL(m.X), Y: base64URL(m.Y),
 	}
-	jwk, err := jwkset.NewJWKFromMarshal(
-		numbers, jwkset.JWKMarshalOptions{}, jwkset.JWKValidateOptions{SkipAll: true})
+	unchecked := jwkset.JWKReadOptions{Validate: jwkset.JWKValidateOptions{SkipAll: true}}
+	jwk, err := jwkset.NewJWKFromMarshal(numbers, unchecked)
 	if err != nil {
 		return key{}, false
 	}
