@@ -1,8 +1,10 @@
 package appfuzz
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 
 	"github.com/lockstep/lockstep/internal/kafka/transient"
@@ -135,9 +137,33 @@ func (m *planner) steadyPoints(use apiUse) (all []*point) {
 			phase: steady, steps: []Step{m.inSteady(o.Step, use, i)},
 			rank: runningRank + int(o.likelihood),
 		})
+		all = append(all, m.otherRolePoints(o, use, i)...)
 	}
 	return all
 }
+
+// otherRolePoints repeats a steady point for each role whose turn it was not, because its code may
+// handle the outcome differently. These points have no pairs.
+func (m *planner) otherRolePoints(o outcome, use apiUse, turn int) (all []*point) {
+	roles := []string{m.inSteady(o.Step, use, turn).role()}
+	for later := range use.sources {
+		step := m.inSteady(o.Step, use, turn+later)
+		if slices.Contains(roles, step.role()) {
+			continue
+		}
+		roles = append(roles, step.role())
+		all = append(all, &point{
+			phase: steady + ", " + cmp.Or(step.Client, "any client"), steps: []Step{step},
+			rank: startRank + int(o.likelihood),
+		})
+	}
+	return all
+}
+
+var digits = regexp.MustCompile(`[0-9]+`)
+
+// role is equal for the instances of one program, such as biller-1 and biller-2.
+func (s Source) role() string { return digits.ReplaceAllString(s.Client, "") }
 
 // addOpening has a steady point show the requests of a phase. It adds one if none has the trigger.
 func (m *planner) addOpening(all []*point, ph *phase) []*point {

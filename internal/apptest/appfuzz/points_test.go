@@ -67,6 +67,27 @@ func TestEveryPointIsValidAndSurvivesItsFile(t *testing.T) {
 	}
 }
 
+func TestEachRoleOfAClientGetsEachSteadyOutcomeOnce(t *testing.T) {
+	a := sending(kmsg.Fetch)
+	for _, client := range []string{"biller-1", "biller-2", "ledger"} {
+		a.add(Source{kmsg.Fetch, client})
+	}
+	roles := map[string][]string{}
+	for _, p := range queueOf(a).waiting {
+		if strings.HasPrefix(p.phase, steady) && p.opens == nil {
+			roles[p.own().label()] = append(roles[p.own().label()], p.own().role())
+		}
+	}
+	if roles["Fetch lose-response"] == nil {
+		t.Fatalf("the points are %v", roles)
+	}
+	for outcome, got := range roles { // order: each alone
+		if slices.Sort(got); !slices.Equal(got, []string{"app", "biller-", "ledger"}) {
+			t.Errorf("%s hits the roles %q", outcome, got)
+		}
+	}
+}
+
 func TestSweepBeginsWithThePhasesAndEndsWithThePairs(t *testing.T) {
 	q := queueOf(sending(kmsg.Heartbeat, kmsg.JoinGroup))
 	var order []string
