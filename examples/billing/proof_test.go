@@ -21,7 +21,8 @@ var causes = map[Bug]string{
 	AcksOne:       `shop +produces .* with acks=1, acknowledged by n\d and lost later`,
 	// The commit is followed by a failed write or an abort, or its own response is lost.
 	CommitFirst: `(?s)biller-\d +commits orders.*(not in the log|never written again)|` +
-		`takes effect nevertheless|biller-\d +gets (no write acknowledged|\w+ for InitProducerID)`,
+		`takes effect nevertheless|biller-\d +gets (no write acknowledged|\w+ for InitProducerID)|` +
+		`fault: lose-\w+ InitProducerID from biller`,
 	Zombie:          `biller-\d +writes a key and value that the log has already: invoices`,
 	ReadUncommitted: `ledger +fetches invoices.* with read_uncommitted`,
 	UnlistedError:   `fault: fail-request.*Fetch|ledger +fault: its Fetch fails`,

@@ -21,7 +21,7 @@ func NewShop(c Config) (*Shop, error) {
 		opts = append(opts, kgo.DisableIdempotentWrite())
 	case AcksOne:
 		opts = append(opts, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()),
-			kgo.RecordRetries(1)) // so that this bug loses orders, and duplicates none
+			kgo.RecordRetries(0)) // so that this bug loses orders, and duplicates none
 	}
 	client, err := kgo.NewClient(opts...)
 	return &Shop{c.Bug, client}, err
