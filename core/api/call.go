@@ -140,6 +140,17 @@ func (k *call) deliver(resp kmsg.Response) {
 		}
 		k.one[0].Bytes = wire.AppendResponse(make([]byte, 0, usualAnswer), k.req, resp)
 	}
+	k.replyEncoded()
+}
+
+// replyEncoded sends k.one. It closes the connection if the response could not be encoded.
+func (k *call) replyEncoded() {
+	if k.one[0].Bytes == nil {
+		k.conn.complain("the response to " + wire.KeyName(k.req.Key) +
+			" has a string of more than 32,767 bytes, which the protocol does not allow")
+		k.disconnect()
+		return
+	}
 	k.replyChunks(k.one[:], nil)
 }
 

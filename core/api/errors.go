@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/wire"
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -12,7 +13,7 @@ func messageOf(err error) *string {
 	if k, ok := err.(*kerr.Error); ok {
 		return &k.Description
 	}
-	text := err.Error()
+	text := kstring.Message(err.Error())
 	return &text
 }
 

@@ -211,7 +211,13 @@ func (s *Server) serveDecoded(req *wire.Request, from *client, done func(data []
 			return
 		}
 		var data []byte
-		k.pace.Aside(func() { data = wire.AppendResponse(nil, req, resp) }, func() { done(data, nil) })
+		k.pace.Aside(func() { data = wire.AppendResponse(nil, req, resp) }, func() {
+			if data == nil {
+				done(nil, kerr.UnknownServerError)
+				return
+			}
+			done(data, nil)
+		})
 	}
 	k.dispatch()
 }

@@ -21,6 +21,7 @@ type hostile struct {
 	*rand.Rand
 	topicID [16]byte // of a topic that exists
 	room    int      // elements that may still be made
+	long    string   // if set, it is a third of the strings
 }
 
 var (
@@ -30,7 +31,7 @@ var (
 		"CONTROLLER", "\x00\xff", "user", "client-id", "ip", "producer_byte_rate", "request_percentage", "metrics", "match", "client_id=[", "log.retention.ms",
 		"consumer.session.timeout.ms", "*", "root", " 7 ", "TRUE", "interval.ms", strings.Repeat("x", 249), strings.Repeat("y", 300)}
 	// The longest string that there is, and some that only a compact length can tell of. Rare, for few requests with one are taken up.
-	hostileLongs = []string{strings.Repeat("l", math.MaxInt16), strings.Repeat("m", math.MaxInt16+1), strings.Repeat("n", 40_000), strings.Repeat("o", 1<<16+3)}
+	hostileLongs = []string{strings.Repeat("l", math.MaxInt16), standIn('m'), standIn('n'), standIn('o')}
 )
 
 // request makes a request of a key and version, all of whose fields are drawn.
@@ -77,6 +78,9 @@ func (h *hostile) fill(v reflect.Value) {
 }
 
 func (h *hostile) string() string {
+	if h.long != "" && h.IntN(3) == 0 {
+		return h.long
+	}
 	if h.IntN(300) == 0 {
 		return hostileLongs[h.IntN(len(hostileLongs))]
 	}
@@ -185,15 +189,16 @@ func attack(t testing.TB, seed uint64, requests int) {
 func (c *cluster) hit(port int, frame []byte, what string) {
 	c.settle()
 	before, leo, partitions := c.nodes[0].broker.Image().Hash(), c.logEnd(), c.partitions()
+	isMute := mute(frame)
 	var was, is runtime.MemStats
 	runtime.ReadMemStats(&was)
 	x := c.dial(1, port)
 	x.sendBytes(frame)
 	deadline := c.world.Now().Add(6 * time.Minute) // more than any request may wait
-	for len(x.frames) == 0 && x.closed == nil && c.world.Now() < deadline && !mute(frame) {
+	for len(x.frames) == 0 && x.closed == nil && c.world.Now() < deadline && !isMute {
 		c.world.Step()
 	}
-	if mute(frame) {
+	if isMute {
 		c.wait(time.Second)
 	} else if len(x.frames) == 0 && x.closed == nil {
 		c.Fatalf("%s: neither answered nor refused: %x", what, frame)

@@ -45,6 +45,6 @@ func (k *call) replyLarge(resp kmsg.Response) {
 	var encoded []byte
 	k.pace.Aside(func() { encoded = wire.AppendResponse(nil, k.req, resp) }, func() {
 		k.one[0].Bytes = encoded
-		k.replyChunks(k.one[:], nil)
+		k.replyEncoded()
 	})
 }

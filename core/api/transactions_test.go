@@ -543,7 +543,7 @@ func TestTransactionalIDFitsItsRecord(t *testing.T) {
 	w := newTxnWorld(t, 1)
 	w.initialize(strings.Repeat("x", math.MaxInt16), 2)
 	req := kmsg.NewPtrInitProducerIDRequest()
-	req.Version, req.TransactionalID, req.TransactionTimeoutMillis = 4, kmsg.StringPtr(strings.Repeat("x", 40_000)), 60_000
+	req.Version, req.TransactionalID, req.TransactionTimeoutMillis = 4, kmsg.StringPtr(standIn('n')), 60_000
 	w.hit(clientPort, encode(req, 1), "a long transactional id")
 }
 

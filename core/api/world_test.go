@@ -307,7 +307,7 @@ func (x *client) send(req kmsg.Request) {
 }
 
 func encode(req kmsg.Request, id int32) []byte {
-	return kmsg.NewRequestFormatter(kmsg.FormatterClientID("test")).AppendRequest(nil, req, id)[4:]
+	return stretched(kmsg.NewRequestFormatter(kmsg.FormatterClientID("test")).AppendRequest(nil, req, id)[4:])
 }
 
 // next waits for the answer to the request numbered id.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
@@ -13,8 +14,8 @@ var errPrincipalData = errors.New("auth: unreadable principal data")
 // says that a delegation token proved it.
 func AppendPrincipalData(dst []byte, p Principal, byToken bool) []byte {
 	dst = binary.BigEndian.AppendUint16(dst, 0)
-	dst = kbin.AppendCompactString(dst, p.Type)
-	dst = kbin.AppendCompactString(dst, p.Name)
+	dst = kstring.AppendCompact(dst, p.Type)
+	dst = kstring.AppendCompact(dst, p.Name)
 	dst = kbin.AppendBool(dst, byToken)
 	return append(dst, 0)
 }

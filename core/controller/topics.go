@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -32,7 +33,7 @@ func (f *fault) told() *string {
 	if f.message == "" {
 		return nil
 	}
-	return &f.message
+	return new(kstring.Message(f.message))
 }
 
 func refuse(err *kerr.Error, message string) *fault { return &fault{err, message} }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
@@ -21,12 +22,12 @@ const (
 
 // consumerKey is the key of a record that a group has one of.
 func consumerKey(kind int16, group string) []byte {
-	return kbin.AppendString(kbin.AppendInt16(nil, kind), group)
+	return kstring.Append(kbin.AppendInt16(nil, kind), group)
 }
 
 // memberKey is the key of a record that a group has one of for each member, or for each regular expression.
 func memberKey(kind int16, group, member string) []byte {
-	return kbin.AppendString(consumerKey(kind, group), member)
+	return kstring.Append(consumerKey(kind, group), member)
 }
 
 func tombstone(key []byte) coordinator.Record { return coordinator.Record{Key: key} }
@@ -91,13 +92,13 @@ func appendEpochs(v []byte, s partitionSet) []byte {
 }
 
 func (c *consumerGroup) memberRecord(mb *consumerMember) coordinator.Record {
-	v := kbin.AppendCompactNullableString(newValue(), mb.instanceID)
-	v = kbin.AppendCompactNullableString(v, mb.rackID)
-	v = kbin.AppendCompactString(kbin.AppendCompactString(v, mb.client.ID), mb.client.Host)
+	v := kstring.AppendCompactNullable(newValue(), mb.instanceID)
+	v = kstring.AppendCompactNullable(v, mb.rackID)
+	v = kstring.AppendCompact(kstring.AppendCompact(v, mb.client.ID), mb.client.Host)
 	v = appendStrings(v, mb.meta.topics)
-	v = kbin.AppendCompactString(v, mb.meta.regex)
+	v = kstring.AppendCompact(v, mb.meta.regex)
 	v = kbin.AppendInt32(v, mb.rebalanceTimeout)
-	v = kbin.AppendCompactNullableString(v, mb.meta.assignor)
+	v = kstring.AppendCompactNullable(v, mb.meta.assignor)
 	if mb.isClassic() {
 		classic := mb.classic.append(nil)
 		v = append(kbin.AppendUvarint(append(v, 1, 0), uint32(len(classic))), classic...)
@@ -110,7 +111,7 @@ func (c *consumerGroup) memberRecord(mb *consumerMember) coordinator.Record {
 func appendStrings(v []byte, all []string) []byte {
 	v = kbin.AppendCompactArrayLen(v, len(all))
 	for _, s := range all {
-		v = kbin.AppendCompactString(v, s)
+		v = kstring.AppendCompact(v, s)
 	}
 	return v
 }
@@ -120,7 +121,7 @@ func (c *classicSide) append(v []byte) []byte {
 	v = kbin.AppendInt32(append(v, 1), c.sessionTimeout)
 	v = kbin.AppendCompactArrayLen(v, len(c.protocols))
 	for _, p := range c.protocols {
-		v = append(kbin.AppendCompactBytes(kbin.AppendCompactString(v, p.name), p.metadata), noTags)
+		v = append(kbin.AppendCompactBytes(kstring.AppendCompact(v, p.name), p.metadata), noTags)
 	}
 	return append(v, noTags)
 }

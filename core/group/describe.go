@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -23,7 +24,8 @@ func (c *Coordinator) DescribeGroup(id string, version int16, done func(kmsg.Des
 	} else {
 		told.State = deadState
 		if version >= 6 {
-			told.ErrorCode, told.ErrorMessage = kerr.GroupIDNotFound.Code, kmsg.StringPtr("Group "+id+" not found.")
+			told.ErrorCode = kerr.GroupIDNotFound.Code
+			told.ErrorMessage = new(kstring.Message("Group " + id + " not found."))
 		}
 	}
 	m.whenAssigned(id, func(err error) {

@@ -3,6 +3,7 @@ package group
 import (
 	"errors"
 
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -40,5 +41,5 @@ func textOf(err error) string {
 	if k := kerr.TypedErrorForCode(codeOf(err)); k != nil && errors.Is(err, k) && err == error(k) {
 		return k.Description
 	}
-	return err.Error()
+	return kstring.Message(err.Error())
 }

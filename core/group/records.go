@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -36,7 +37,7 @@ func groupTombstone(id string) coordinator.Record { return coordinator.Record{Ke
 
 func groupRecord(id string, v *kmsg.GroupMetadataValue) coordinator.Record {
 	v.Version = valueGroup
-	return coordinator.Record{Key: groupKey(id), Value: v.AppendTo(nil)}
+	return coordinator.Record{Key: groupKey(id), Value: encoded(v.AppendTo(nil))}
 }
 
 func offsetTombstone(group string, at offsetKey) coordinator.Record {
@@ -54,8 +55,14 @@ func offsetRecord(group string, at offsetKey, o *offset) coordinator.Record {
 		v.Version, v.ExpireTimestamp = valueOffsetExpires, o.expiresAt
 	}
 	const fixedSize = 48 // at most
-	r.Value = v.AppendTo(make([]byte, 0, fixedSize+len(o.metadata)))
+	r.Value = encoded(v.AppendTo(make([]byte, 0, fixedSize+len(o.metadata))))
 	return r
+}
+
+// encoded asserts that kmsg has accepted all strings of a value. Its nil would be a tombstone.
+func encoded(value []byte) []byte {
+	invariant.Check(value != nil, "a string is too long for a group's record")
+	return value
 }
 
 // readOffset is the offset that a record's value holds.

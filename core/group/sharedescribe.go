@@ -3,6 +3,7 @@ package group
 import (
 	"fmt"
 
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -24,7 +25,7 @@ func (c *Coordinator) DescribeShareGroup(id string, done func(kmsg.ShareGroupDes
 		g.tell(&told)
 	} else {
 		told.ErrorCode = kerr.GroupIDNotFound.Code
-		told.ErrorMessage = kmsg.StringPtr(fmt.Sprintf("Group %s is not a share group.", id))
+		told.ErrorMessage = new(kstring.Message(fmt.Sprintf("Group %s is not a share group.", id)))
 	}
 	m.whenAssigned(id, func(err error) {
 		if err != nil {

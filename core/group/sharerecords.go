@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
@@ -23,8 +24,8 @@ func (c *shareGroup) epochRecord(epoch int32, hash uint64) coordinator.Record {
 }
 
 func (c *shareGroup) memberRecord(mb *shareMember) coordinator.Record {
-	v := kbin.AppendCompactNullableString(newValue(), mb.rackID)
-	v = kbin.AppendCompactString(kbin.AppendCompactString(v, mb.client.ID), mb.client.Host)
+	v := kstring.AppendCompactNullable(newValue(), mb.rackID)
+	v = kstring.AppendCompact(kstring.AppendCompact(v, mb.client.ID), mb.client.Host)
 	v = append(appendStrings(v, mb.meta.topics), noTags)
 	return coordinator.Record{Key: memberKey(keyShareMember, c.group.id, mb.id), Value: v}
 }
@@ -54,7 +55,7 @@ func (c *shareGroup) readyRecord(ready shareReady) coordinator.Record {
 	v := appendReady(appendReady(newValue(), ready.beginning), ready.topics)
 	v = kbin.AppendCompactArrayLen(v, len(ready.deleting))
 	for _, id := range sortedIDs(ready.deleting) {
-		v = append(kbin.AppendCompactString(append(v, id[:]...), ready.deleting[id]), noTags)
+		v = append(kstring.AppendCompact(append(v, id[:]...), ready.deleting[id]), noTags)
 	}
 	v = append(v, noTags)
 	return coordinator.Record{Key: consumerKey(keyShareReady, c.group.id), Value: v}
@@ -63,7 +64,7 @@ func (c *shareGroup) readyRecord(ready shareReady) coordinator.Record {
 func appendReady(v []byte, topics map[[16]byte]*readyTopic) []byte {
 	v = kbin.AppendCompactArrayLen(v, len(topics))
 	for _, id := range sortedIDs(topics) {
-		v = kbin.AppendCompactString(append(v, id[:]...), topics[id].name)
+		v = kstring.AppendCompact(append(v, id[:]...), topics[id].name)
 		v = append(appendInts(v, topics[id].partitions), noTags)
 	}
 	return v

@@ -3,6 +3,7 @@ package group
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/streams"
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -49,7 +50,7 @@ func (c *streamsGroup) epochRecord(epoch int32, hash uint64, x streamsEpoch) coo
 	if x.settings != nil {
 		all := kbin.AppendCompactArrayLen(nil, len(x.settings))
 		for _, s := range x.settings {
-			all = append(kbin.AppendCompactString(kbin.AppendCompactString(all, s.key), s.value), noTags)
+			all = append(kstring.AppendCompact(kstring.AppendCompact(all, s.key), s.value), noTags)
 		}
 		tags.add(1, all)
 	}
@@ -100,20 +101,20 @@ func (c *streamsGroup) topologyRecord(t *streams.Topology) coordinator.Record {
 }
 
 func (c *streamsGroup) memberRecord(mb *streamsMember) coordinator.Record {
-	v := kbin.AppendCompactNullableString(newValue(), mb.instanceID)
-	v = kbin.AppendCompactNullableString(v, mb.rackID)
-	v = kbin.AppendCompactString(kbin.AppendCompactString(v, mb.client.ID), mb.client.Host)
+	v := kstring.AppendCompactNullable(newValue(), mb.instanceID)
+	v = kstring.AppendCompactNullable(v, mb.rackID)
+	v = kstring.AppendCompact(kstring.AppendCompact(v, mb.client.ID), mb.client.Host)
 	v = kbin.AppendInt32(kbin.AppendInt32(v, mb.rebalanceTimeout), mb.meta.topologyEpoch)
-	v = kbin.AppendCompactString(v, mb.meta.processID)
+	v = kstring.AppendCompact(v, mb.meta.processID)
 	if e := mb.meta.endpoint; e != nil {
-		v = kbin.AppendCompactString(append(v, 1), e.Host)
+		v = kstring.AppendCompact(append(v, 1), e.Host)
 		v = append(kbin.AppendUint16(v, e.Port), noTags)
 	} else {
 		v = kbin.AppendInt8(v, -1)
 	}
 	v = kbin.AppendCompactArrayLen(v, len(mb.meta.tags))
 	for _, t := range mb.meta.tags {
-		v = append(kbin.AppendCompactString(kbin.AppendCompactString(v, t.Key), t.Value), noTags)
+		v = append(kstring.AppendCompact(kstring.AppendCompact(v, t.Key), t.Value), noTags)
 	}
 	return coordinator.Record{
 		Key: memberKey(keyStreamsMember, c.group.id, mb.id), Value: append(v, noTags),
@@ -155,7 +156,7 @@ func appendTaskIDs(v []byte, set streams.TaskSet, withEpochs bool) []byte {
 	ids := set.IDs()
 	v = kbin.AppendCompactArrayLen(v, len(ids))
 	for _, t := range ids {
-		v = appendInts(kbin.AppendCompactString(v, t.SubtopologyID), t.Partitions)
+		v = appendInts(kstring.AppendCompact(v, t.SubtopologyID), t.Partitions)
 		var tags valueTags
 		if withEpochs {
 			epochs := make([]int32, len(t.Partitions))

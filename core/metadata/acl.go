@@ -3,6 +3,7 @@ package metadata
 import (
 	"fmt"
 
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 
 	"github.com/lockstep/lockstep/core/auth"
@@ -21,10 +22,10 @@ func (x *AccessControlEntryRecord) append(dst []byte, _ int16) []byte {
 	a := x.ACL
 	dst = append(dst, a.ID[:]...)
 	dst = kbin.AppendInt8(dst, int8(a.Type))
-	dst = kbin.AppendCompactString(dst, a.Name)
+	dst = kstring.AppendCompact(dst, a.Name)
 	dst = kbin.AppendInt8(dst, int8(a.Pattern))
-	dst = kbin.AppendCompactString(dst, a.Principal)
-	dst = kbin.AppendCompactString(dst, a.Host)
+	dst = kstring.AppendCompact(dst, a.Principal)
+	dst = kstring.AppendCompact(dst, a.Host)
 	dst = kbin.AppendInt8(dst, int8(a.Operation))
 	dst = kbin.AppendInt8(dst, int8(a.Permission))
 	return append(dst, 0)

@@ -3,6 +3,7 @@ package metadata
 import (
 	"encoding/binary"
 
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
@@ -227,5 +228,5 @@ func (w *tagWriter) uuids(tag uint32, a [][16]byte) {
 
 func (w *tagWriter) string(tag uint32, s string) {
 	w.head(tag, kbin.UvarintLen(uint32(len(s)+1))+len(s))
-	w.dst = kbin.AppendCompactString(w.dst, s)
+	w.dst = kstring.AppendCompact(w.dst, s)
 }

@@ -1,6 +1,9 @@
 package metadata
 
-import "github.com/twmb/franz-go/pkg/kbin"
+import (
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
+	"github.com/twmb/franz-go/pkg/kbin"
+)
 
 // Endpoint is where a node listens.
 type Endpoint struct {
@@ -18,8 +21,8 @@ type SupportedFeature struct {
 func appendEndpoints(dst []byte, eps []Endpoint) []byte {
 	dst = kbin.AppendCompactArrayLen(dst, len(eps))
 	for i := range eps {
-		dst = kbin.AppendCompactString(dst, eps[i].Name)
-		dst = kbin.AppendCompactString(dst, eps[i].Host)
+		dst = kstring.AppendCompact(dst, eps[i].Name)
+		dst = kstring.AppendCompact(dst, eps[i].Host)
 		dst = kbin.AppendUint16(dst, eps[i].Port)
 		dst = kbin.AppendInt16(dst, eps[i].Protocol)
 		dst = append(dst, 0)
@@ -44,7 +47,7 @@ func (r *reader) endpoints() []Endpoint {
 func appendFeatures(dst []byte, fs []SupportedFeature) []byte {
 	dst = kbin.AppendCompactArrayLen(dst, len(fs))
 	for i := range fs {
-		dst = kbin.AppendCompactString(dst, fs[i].Name)
+		dst = kstring.AppendCompact(dst, fs[i].Name)
 		dst = kbin.AppendInt16(dst, fs[i].Min)
 		dst = kbin.AppendInt16(dst, fs[i].Max)
 		dst = append(dst, 0)
@@ -97,7 +100,7 @@ func (x *RegisterBrokerRecord) append(dst []byte, version int16) []byte {
 	dst = kbin.AppendInt64(dst, x.BrokerEpoch)
 	dst = appendEndpoints(dst, x.EndPoints)
 	dst = appendFeatures(dst, x.Features)
-	dst = kbin.AppendCompactNullableString(dst, x.Rack)
+	dst = kstring.AppendCompactNullable(dst, x.Rack)
 	dst = kbin.AppendBool(dst, x.Fenced)
 	dst = kbin.AppendBool(dst, x.InControlledShutdown)
 	t := beginTags(dst)

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
@@ -30,11 +31,11 @@ func (*ClientQuotaRecord) Version() int16 { return 0 }
 func (x *ClientQuotaRecord) append(dst []byte, _ int16) []byte {
 	dst = kbin.AppendCompactArrayLen(dst, len(x.Entity))
 	for _, e := range x.Entity {
-		dst = kbin.AppendCompactString(dst, e.Type)
-		dst = kbin.AppendCompactNullableString(dst, e.Name)
+		dst = kstring.AppendCompact(dst, e.Type)
+		dst = kstring.AppendCompactNullable(dst, e.Name)
 		dst = append(dst, 0)
 	}
-	dst = kbin.AppendCompactString(dst, x.Name)
+	dst = kstring.AppendCompact(dst, x.Name)
 	dst = binary.BigEndian.AppendUint64(dst, math.Float64bits(x.Value))
 	dst = kbin.AppendBool(dst, x.Remove)
 	return append(dst, 0)
@@ -69,7 +70,7 @@ func (*UserScramCredentialRecord) Key() int16 { return KeyUserScramCredential }
 func (*UserScramCredentialRecord) Version() int16 { return 0 }
 
 func (x *UserScramCredentialRecord) append(dst []byte, _ int16) []byte {
-	dst = kbin.AppendCompactString(dst, x.User)
+	dst = kstring.AppendCompact(dst, x.User)
 	dst = kbin.AppendInt8(dst, x.Mechanism)
 	dst = kbin.AppendCompactBytes(dst, x.Salt)
 	dst = kbin.AppendCompactBytes(dst, x.StoredKey)
@@ -98,7 +99,7 @@ func (*RemoveUserScramCredentialRecord) Key() int16 { return KeyRemoveUserScramC
 func (*RemoveUserScramCredentialRecord) Version() int16 { return 0 }
 
 func (x *RemoveUserScramCredentialRecord) append(dst []byte, _ int16) []byte {
-	dst = kbin.AppendCompactString(dst, x.User)
+	dst = kstring.AppendCompact(dst, x.User)
 	dst = kbin.AppendInt8(dst, x.Mechanism)
 	return append(dst, 0)
 }

@@ -1,6 +1,9 @@
 package metadata
 
-import "github.com/twmb/franz-go/pkg/kbin"
+import (
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
+	"github.com/twmb/franz-go/pkg/kbin"
+)
 
 // Resource types of configs, as in the protocol.
 const (
@@ -27,9 +30,9 @@ func (*ConfigRecord) Version() int16 { return 0 }
 
 func (x *ConfigRecord) append(dst []byte, _ int16) []byte {
 	dst = kbin.AppendInt8(dst, x.ResourceType)
-	dst = kbin.AppendCompactString(dst, x.ResourceName)
-	dst = kbin.AppendCompactString(dst, x.Name)
-	dst = kbin.AppendCompactNullableString(dst, x.Value)
+	dst = kstring.AppendCompact(dst, x.ResourceName)
+	dst = kstring.AppendCompact(dst, x.Name)
+	dst = kstring.AppendCompactNullable(dst, x.Value)
 	return append(dst, 0)
 }
 
@@ -51,7 +54,7 @@ func (*FeatureLevelRecord) Key() int16 { return KeyFeatureLevel }
 func (*FeatureLevelRecord) Version() int16 { return 0 }
 
 func (x *FeatureLevelRecord) append(dst []byte, _ int16) []byte {
-	dst = kbin.AppendCompactString(dst, x.Name)
+	dst = kstring.AppendCompact(dst, x.Name)
 	dst = kbin.AppendInt16(dst, x.FeatureLevel)
 	return append(dst, 0)
 }

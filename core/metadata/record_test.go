@@ -199,6 +199,16 @@ func TestAnyRecordSurvivesTheRoundTrip(t *testing.T) {
 	})
 }
 
+// A principal is the longest name of a request with its type before it.
+func TestAPrincipalMayExceedTheLongestStringOfARequest(t *testing.T) {
+	principal := "User:" + strings.Repeat("x", 1<<15-1)
+	token := &DelegationTokenRecord{ID: "t", Owner: principal, Renewers: []string{principal}}
+	got, err := Unmarshal(Marshal(nil, token, DefaultVersion))
+	if err != nil || !reflect.DeepEqual(got, token) {
+		t.Errorf("the record has changed: %v", err)
+	}
+}
+
 func ids(t *rapid.T, label string) []int32 {
 	return rapid.SliceOfN(rapid.Int32Range(0, 5), 0, 3).Draw(t, label)
 }

@@ -1,6 +1,9 @@
 package metadata
 
-import "github.com/twmb/franz-go/pkg/kbin"
+import (
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
+	"github.com/twmb/franz-go/pkg/kbin"
+)
 
 // TopicRecord (2) creates a topic; its partitions follow.
 type TopicRecord struct {
@@ -15,7 +18,7 @@ func (*TopicRecord) Key() int16 { return KeyTopic }
 func (*TopicRecord) Version() int16 { return 0 }
 
 func (x *TopicRecord) append(dst []byte, _ int16) []byte {
-	dst = kbin.AppendCompactString(dst, x.Name)
+	dst = kstring.AppendCompact(dst, x.Name)
 	dst = kbin.AppendUuid(dst, x.TopicID)
 	return append(dst, 0)
 }
@@ -58,7 +61,7 @@ func (*ClearElrRecord) Key() int16 { return KeyClearElr }
 func (*ClearElrRecord) Version() int16 { return 0 }
 
 func (x *ClearElrRecord) append(dst []byte, _ int16) []byte {
-	return append(kbin.AppendCompactString(dst, x.TopicName), 0)
+	return append(kstring.AppendCompact(dst, x.TopicName), 0)
 }
 
 func (x *ClearElrRecord) read(r *reader, _ int16) {

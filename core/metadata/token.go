@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
@@ -20,16 +21,16 @@ func (*DelegationTokenRecord) Key() int16 { return KeyDelegationToken }
 func (*DelegationTokenRecord) Version() int16 { return 0 }
 
 func (x *DelegationTokenRecord) append(dst []byte, _ int16) []byte {
-	dst = kbin.AppendCompactString(dst, x.Owner)
-	dst = kbin.AppendCompactString(dst, x.Requester)
+	dst = kstring.AppendCompact(dst, x.Owner)
+	dst = kstring.AppendCompact(dst, x.Requester)
 	dst = kbin.AppendCompactArrayLen(dst, len(x.Renewers))
 	for _, r := range x.Renewers {
-		dst = kbin.AppendCompactString(dst, r)
+		dst = kstring.AppendCompact(dst, r)
 	}
 	dst = kbin.AppendInt64(dst, x.Issued)
 	dst = kbin.AppendInt64(dst, x.Most)
 	dst = kbin.AppendInt64(dst, x.Expires)
-	dst = kbin.AppendCompactString(dst, x.ID)
+	dst = kstring.AppendCompact(dst, x.ID)
 	return append(dst, 0)
 }
 
@@ -56,7 +57,7 @@ func (*RemoveDelegationTokenRecord) Key() int16 { return KeyRemoveDelegationToke
 func (*RemoveDelegationTokenRecord) Version() int16 { return 0 }
 
 func (x *RemoveDelegationTokenRecord) append(dst []byte, _ int16) []byte {
-	return append(kbin.AppendCompactString(dst, x.ID), 0)
+	return append(kstring.AppendCompact(dst, x.ID), 0)
 }
 
 func (x *RemoveDelegationTokenRecord) read(r *reader, _ int16) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -28,7 +29,7 @@ func explain(err *kerr.Error, why string) (int16, *string) {
 	if why == "" {
 		why = err.Description
 	}
-	return err.Code, &why
+	return err.Code, new(kstring.Message(why))
 }
 
 func (n *Node) onAddRaftVoter(req *kmsg.AddRaftVoterRequest, answer func(*kerr.Error, string)) {

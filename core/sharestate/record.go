@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
@@ -14,7 +15,7 @@ const (
 )
 
 func recordKey(kind int16, k Key) []byte {
-	b := kbin.AppendString(kbin.AppendInt16(nil, kind), k.Group)
+	b := kstring.Append(kbin.AppendInt16(nil, kind), k.Group)
 	return kbin.AppendInt32(append(b, k.Topic[:]...), k.Partition)
 }
 

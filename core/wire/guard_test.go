@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -124,13 +126,15 @@ func TestGuardRefusesTagsThatAreNotThere(t *testing.T) {
 // TestNoStringIsLongerThanAnInt16Tells: records that keep it have such a length, whatever the request had.
 func TestNoStringIsLongerThanAnInt16Tells(t *testing.T) {
 	for n, want := range map[int]error{math.MaxInt16: nil, math.MaxInt16 + 1: ErrMalformed, 1<<16 + 3: ErrMalformed} {
-		long := strings.Repeat("x", n)
+		long := strings.Repeat("x", math.MaxInt16) // kmsg encodes no longer one
 		txn, produce, fetch := kmsg.NewPtrInitProducerIDRequest(), kmsg.NewPtrProduceRequest(), kmsg.NewPtrFetchRequest()
 		txn.Version, txn.TransactionalID = 4, &long
 		produce.Version, produce.TransactionID = 9, &long
 		fetch.Version, fetch.Rack = 16, long
 		for _, req := range []kmsg.Request{txn, produce, fetch} {
-			if _, err := DecodeRequest(AppendRequest(nil, req, 1, "client")); !errors.Is(err, want) {
+			frame := bytes.Replace(AppendRequest(nil, req, 1, "client"), kstring.AppendCompact(nil, long),
+				kstring.AppendCompact(nil, strings.Repeat("x", n)), 1)
+			if _, err := DecodeRequest(frame); !errors.Is(err, want) {
 				t.Errorf("%T with a string of %d bytes: %v", req, n, err)
 			}
 		}

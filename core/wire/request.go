@@ -146,7 +146,7 @@ func malformed(key, version int16) error {
 }
 
 // AppendResponse appends the answer to r: header and body, without the frame's size. It sets the
-// version of resp.
+// version of resp. It returns nil if a string is too long for the protocol.
 func AppendResponse(dst []byte, r *Request, resp kmsg.Response) []byte {
 	version := r.Version
 	if r.Unsupported {

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
@@ -62,7 +63,7 @@ func (r *Record) Marshal() []byte {
 }
 
 func appendSegmentID(b []byte, s *Segment) []byte {
-	b = kbin.AppendCompactString(b, s.Partition.Topic)
+	b = kstring.AppendCompact(b, s.Partition.Topic)
 	b = kbin.AppendUuid(b, s.Partition.TopicID)
 	b = append(kbin.AppendInt32(b, s.Partition.Index), noTags)
 	return append(kbin.AppendUuid(b, s.ID), noTags)
