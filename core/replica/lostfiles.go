@@ -41,9 +41,10 @@ func (f *following) checkStart() {
 		if p.log.IsMixed() {
 			why = filesMixed
 		}
-		if (why == filesMixed || start < p.log.LocalStartOffset()) && p.isOutOfSync() {
+		if why == filesMixed || start < p.log.LocalStartOffset() {
+			// A broker with such a log registers as unclean, so it will soon be out of sync.
 			at := logOffset(start) // all records are unsaved: the leader's copy may be corrupt
-			if f.restart(restart{why: why, at: at, unsaved: at}) != nil {
+			if !p.isOutOfSync() || f.restart(restart{why: why, at: at, unsaved: at}) != nil {
 				f.delay(p.m.cfg.FetchBackoff)
 				return
 			}

@@ -165,6 +165,10 @@ func TestALogWithoutItsManifestDoubtsItsStartUntilItIsAccepted(t *testing.T) {
 		if s.restart(); !s.log.IsStartInDoubt() {
 			t.Fatal("the start is not in doubt")
 		}
+		if epoch := s.m.CleanShutdownEpoch(); epoch != -1 {
+			t.Errorf("the broker would stay eligible, with the epoch %d", epoch)
+		}
+		s.m.SetBrokerEpoch(7)
 		if isAccepted {
 			s.log.AcceptStart()
 		}
