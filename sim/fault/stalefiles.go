@@ -35,7 +35,10 @@ func (d *fileDamage) makeStale() {
 		x = past.Draw(x, d.stream("file"))
 	}
 	changes := past.Changes(x)
-	if changes == nil {
+	if !d.otherVotersAgree() {
+		changes = slices.DeleteFunc(changes, isOfQuorum)
+	}
+	if len(changes) == 0 {
 		d.strike.did = func() bool { return false }
 		return
 	}
@@ -54,4 +57,25 @@ func (d *fileDamage) makeStale() {
 			d.beginSharedHarm(c.Name)
 		}
 	}
+}
+
+// otherVotersAgree reports whether the node's vote can forget no committed record. A voter cannot
+// notice that its metadata log is an earlier copy, so that log must be the only one that lags.
+func (d *fileDamage) otherVotersAgree() bool {
+	var ends []int64
+	voters := d.cluster.QuorumVoters()
+	for _, n := range d.cluster.Machines {
+		if n == d.node || !slices.Contains(voters, n.ID) {
+			continue
+		}
+		if !n.IsServing() {
+			return !slices.Contains(voters, d.node.ID)
+		}
+		ends = append(ends, n.Broker.Raft().Log().LogEndOffset())
+	}
+	return len(slices.Compact(ends)) <= 1 || !slices.Contains(voters, d.node.ID)
+}
+
+func isOfQuorum(c stale.Change) bool {
+	return strings.HasPrefix(c.Path, raft.MetadataDir+"/") || c.Path == raft.CommittedFile
 }
