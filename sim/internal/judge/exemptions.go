@@ -276,9 +276,8 @@ var exemptions = [numWaivers]WaiverRow{
 	},
 	TransactionMayHang: {
 		Name: "transaction-may-hang", Promise: "P9", Checkers: []ID{A7},
-		Text: "a wall clock is wrong or was wrong when a transaction began, or the transaction " +
-			"is older than the last election and the configuration has let markers or " +
-			"decisions be lost: its abort has no bound",
+		Text: "a transaction is older than the last election, and the configuration has let " +
+			"markers or decisions be lost: its abort has no bound",
 		Scope: "that transaction",
 	},
 	StoreUnavailable: {

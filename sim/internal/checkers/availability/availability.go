@@ -241,8 +241,8 @@ func (a *Checker) Observe(node int32, e *event.Event, now scheduler.Instant) {
 		a.onDecision(node, e, now)
 	case event.IsrProposed:
 		a.onISRProposed(node, e, now)
-	case event.BecameLeader, event.TransactionBegan:
-		a.transactions.observe(e, a.hasWrongClock(), now)
+	case event.BecameLeader:
+		a.transactions.elected = now
 	case event.RecordsCorrupt:
 		a.onRecordsCorrupt(node, e, now)
 	case event.NodeStopped:

@@ -7,16 +7,12 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/scheduler"
-	"github.com/lockstep/lockstep/sim/fault"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/schedule"
 )
 
 // transactions is what A7 knows about the transactions that may never time out.
 type transactions struct {
-	// misdated has the producers whose current transaction began while a wall clock was wrong. Its
-	// timeout counts from that time, which may be in the future.
-	misdated map[int64]bool
 	// A partition loses records in an election. So only a transaction from before the last election
 	// can have lost its marker or its coordinator's decision.
 	elected scheduler.Instant
@@ -30,23 +26,7 @@ type endAfterElection struct {
 }
 
 func newTransactions() transactions {
-	return transactions{misdated: map[int64]bool{}, ends: map[event.Partition]endAfterElection{}}
-}
-
-func (t *transactions) observe(e *event.Event, hasWrongClock bool, now scheduler.Instant) {
-	if e.Kind == event.BecameLeader {
-		t.elected = now
-	} else {
-		t.misdated[e.ProducerID] = hasWrongClock
-	}
-}
-
-// isMisdated reports whether the oldest open transaction of a log began under a wrong clock.
-func (t *transactions) isMisdated(log *storage.Log) bool {
-	return slices.ContainsFunc(log.Producers(), func(p storage.ProducerState) bool {
-		return p.TxnFirstOffset >= 0 && p.TxnFirstOffset <= log.LastStableOffset() &&
-			t.misdated[p.ProducerID]
-	})
+	return transactions{ends: map[event.Partition]endAfterElection{}}
 }
 
 // predatesElection reports whether the oldest open transaction of a log may be older than the last
@@ -60,10 +40,6 @@ func (t *transactions) predatesElection(p event.Partition, log *storage.Log) boo
 		slices.ContainsFunc(log.Producers(), func(s storage.ProducerState) bool {
 			return s.TxnFirstOffset >= 0 && s.TxnFirstOffset < t.ends[p].offset
 		})
-}
-
-func (a *Checker) hasWrongClock() bool {
-	return a.Chaos.Lasts(func(k *fault.Strike) bool { return k.Fault.Kind.Has(schedule.BendsClock) })
 }
 
 // checkTransactions (A7) requires a transaction to end after its timeout, if every partition can
@@ -89,11 +65,15 @@ func (a *Checker) checkOldestTransaction(p event.Partition, log *storage.Log) {
 	}
 	check := a.Ledger.Compare(judge.A7)
 	bound := a.bounds.abort(a.stretch.hasSilentNode(a.now))
+	if slices.ContainsFunc(a.Schedule.Faults, bendsClock) {
+		bound += a.bounds.node.Transactions.AbortInterval // monotonic time counts from the first look
+	}
 	if a.waited(wait{checker: judge.A7, partition: p}, stable) <= bound {
 		return
 	}
-	mayHang := a.hasWrongClock() || a.transactions.isMisdated(log) || isOld && a.Model.MayHang()
-	if !check.Waives(judge.TransactionMayHang, mayHang) {
+	if !check.Waives(judge.TransactionMayHang, isOld && a.Model.MayHang()) {
 		a.fail(check, "the transaction at %s@%d has been open for more than %s", p, stable, bound)
 	}
 }
+
+func bendsClock(f schedule.Fault) bool { return f.Kind.Has(schedule.BendsClock) }
