@@ -151,7 +151,7 @@ func (d *checkedDisk) beginRead(done func(int, error)) *fileCall {
 
 func (c *fileCall) end(err error) {
 	done, f, r := c.done, c.file, c.disk.relinker
-	if err != nil && r != nil && errors.Is(err, disk.ErrUnlinked) && r.onUnlinked(f) {
+	if err != nil && r != nil && f != nil && errors.Is(err, disk.ErrUnlinked) && r.onUnlinked(f) {
 		err = nil
 	}
 	done(c.release(err))

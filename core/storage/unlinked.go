@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -22,10 +23,15 @@ type relinker struct {
 	isArmed bool       // the next attempt has its timer
 }
 
-// onUnlinked takes a file whose change has succeeded without a name. It reports whether that is a
-// segment's, which the relinker then restores.
+// onUnlinked takes a file whose change has succeeded without a name, and reports whether the log
+// can continue. The relinker restores a segment, and the next start an index or a snapshot.
 func (r *relinker) onUnlinked(f disk.File) bool {
 	l := r.log
+	for _, suffix := range []string{indexSuffix, timeIndexSuffix, txnIndexSuffix, snapshotSuffix} {
+		if strings.HasSuffix(f.Name(), suffix) {
+			return true
+		}
+	}
 	all := slices.Concat(l.segments.all(), l.retention.leaving, l.segments.dropped)
 	at := slices.IndexFunc(all, func(g *segment) bool { return g.file == f })
 	if at < 0 {

@@ -145,3 +145,21 @@ func TestACrashInTheRepairOfALostSegmentLeavesNoSilentHole(t *testing.T) {
 		}
 	}
 }
+
+func TestALogStaysOnlineIfAnIndexIsRemovedWhileARollWritesIt(t *testing.T) {
+	for turns, isOver := 0, false; !isOver; turns++ {
+		s := describedScene(t, false)
+		s.m.OnGivenUp(func(l *Log) { t.Errorf("after %d turns: %v", turns, l.failure) })
+		s.loop.Post(func() { s.log.Roll() })
+		end := s.world.Now().Add(time.Second)
+		for i := 0; i < turns && !isOver; i++ {
+			isOver = !s.world.Step() || s.world.Now() > end
+		}
+		for _, name := range slices.Clone(s.disk.NamesIn(s.log.dir + "/")) {
+			if strings.HasSuffix(name, "index") || strings.HasSuffix(name, snapshotSuffix) {
+				s.disk.Lose(name)
+			}
+		}
+		s.wait(time.Second)
+	}
+}
