@@ -72,9 +72,9 @@ func (f *following) checkEnd() {
 	lane := p.m.peers.Lane("list-offsets")
 	lane.Send(fetcher.addr, req, p.m.cfg.FetchTimeout, func(r *wire.Response, err error) {
 		isAnswered, differs := err == nil && !isFromOtherRole(r), false
-		if isAnswered { // without a batch, the next fetch finds out where the logs diverge
+		if isAnswered {
 			b, _, bad := record.Parse(fetchedCopy(r).Batches)
-			differs = bad == nil && !own.Allows(b)
+			differs = bad == nil && !own.Allows(b) || bad != nil && endsBy(r, own.From)
 		}
 		r.Release()
 		if f.fetcher != fetcher || f.state != resetting || p.leaderEpoch != epoch || !p.isOnline() {
@@ -92,6 +92,20 @@ func (f *following) checkEnd() {
 		}
 		f.resume()
 	})
+}
+
+// endsBy reports whether a response shows that the leader has committed nothing from an offset on.
+//
+// Counter-example if the follower then kept its batch: a flipped bit gives B's last batch the next
+// epoch. The leader of that epoch has no batch there yet, and appends one before B's first fetch.
+func endsBy(r *wire.Response, offset int64) bool {
+	topics := r.Body.(*kmsg.FetchResponse).Topics
+	if len(topics) != 1 || len(topics[0].Partitions) != 1 {
+		return false
+	}
+	part := &topics[0].Partitions[0]
+	return part.ErrorCode == kerr.OffsetOutOfRange.Code ||
+		part.ErrorCode == 0 && part.HighWatermark <= offset
 }
 
 // isFromOtherRole reports whether a response's sender does not lead in the fetch's epoch.
