@@ -42,7 +42,11 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 			c.tombstones.forgetFrom(r, r.End)
 		})
 	}
-	on.Opened.Add(c.checkDeletedValues)
+	// A repair's copy is as compacted as its source, so it may have values that this log had removed.
+	on.After[event.RecordsRepaired].Add(func(r *logmodel.Replica, _ *event.Event) {
+		c.tombstones.forgetFrom(r, 0)
+	})
+	on.Opened.Add(c.onOpened)
 	on.Audit.Add(c.checkDeletedValues)
 	return c
 }

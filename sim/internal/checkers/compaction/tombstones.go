@@ -60,6 +60,13 @@ func (c *Checker) onSegmentsReplaced(r *logmodel.Replica, _ *event.Event) {
 	}
 }
 
+// onOpened leaves out a log with files from different moments. Its broker fetches it again.
+func (c *Checker) onOpened(r *logmodel.Replica, log inspect.Replica) {
+	if l, ok := log.(interface{ IsMixed() bool }); !ok || !l.IsMixed() {
+		c.checkDeletedValues(r, log)
+	}
+}
+
 // checkDeletedValues compares a replica's records with the committed tombstones that it lacks.
 func (c *Checker) checkDeletedValues(r *logmodel.Replica, _ inspect.Replica) {
 	p := r.Partition
