@@ -5,8 +5,6 @@ installation from a path or a git URL compiles the binary if Go is installed, un
 one. Otherwise the wheel has no binary, and lockstep.Cluster reports that if it finds no other.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Faults of clients and requests, and security, as librdkafka sees them."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Runs pytest as a user does, alone and under lockstep test."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

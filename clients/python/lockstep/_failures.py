@@ -1,7 +1,5 @@
 """Tells a cluster that its test has failed, which a pytest fixture cannot see by itself."""
 
-from __future__ import annotations
-
 import os
 import sys
 from typing import TYPE_CHECKING
@@ -35,8 +33,8 @@ def is_failure(error: BaseException | None) -> bool:
 def latest() -> object:
     """Returns the exception of pytest's latest test, if it failed and the plugin is not loaded.
 
-    pytest stores it in sys.last_value for debuggers, and removes it before the next test.
+    pytest stores it in sys.last_exc for debuggers, and removes it before the next test.
     """
     if watched is not None or "PYTEST_CURRENT_TEST" not in os.environ:
         return None
-    return getattr(sys, "last_value", None)
+    return getattr(sys, "last_exc", None)

@@ -1,7 +1,5 @@
 """Finds the program lockstep."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from importlib import metadata
@@ -18,7 +16,7 @@ def find_program() -> str:
 
         raise Error(
             "cannot run lockstep: it is not on the PATH, and pip built this package without Go, so without "
-            "the binary; install the wheel of a release, install Go 1.26 and then this package again with "
+            "the binary; install the wheel of a release, install Go 1.27 and then this package again with "
             "pip install --force-reinstall --no-cache-dir, or set $LOCKSTEP to the path of a lockstep binary"
         )
     return program

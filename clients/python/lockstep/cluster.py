@@ -1,7 +1,5 @@
 """The cluster, and its control API."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

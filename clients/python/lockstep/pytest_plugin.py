@@ -5,8 +5,6 @@ def test_billing(lockstep_cluster):
     producer = Producer(lockstep_cluster.client_config())
 """
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator
 from typing import Any
 
@@ -42,7 +40,7 @@ def pytest_runtest_logfinish() -> None:
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)  # outermost, so xfail has had its effect
-def pytest_runtest_makereport() -> Generator[None, Any, None]:
+def pytest_runtest_makereport() -> Generator[None, Any]:
     """Adds the recordings of all clusters to a failed test's report, whichever fixture has them."""
     report = (yield).get_result()
     if report.failed and _failures.watched:

@@ -1,7 +1,5 @@
 """A client of Python does what scoreboard.Task says: librdkafka, by confluent-kafka, or aiokafka."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import sys

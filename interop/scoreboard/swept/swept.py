@@ -1,7 +1,5 @@
 """Plain applications of the Python clients. main.go describes the arguments and the roles."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import queue
