@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.InvocationInterceptor;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A cluster for JUnit 5:
+ * A cluster for JUnit Jupiter:
  *
  * <pre>{@code
  * @RegisterExtension

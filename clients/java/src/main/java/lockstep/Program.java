@@ -85,7 +85,7 @@ final class Program {
     public static void main(String[] args) throws InterruptedException {
         List<String> command = new ArrayList<>(List.of(args));
         try {
-            command.add(0, find());
+            command.addFirst(find());
             Process lockstep = new ProcessBuilder(command).inheritIO().start();
             Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(lockstep)));
             System.exit(lockstep.waitFor());

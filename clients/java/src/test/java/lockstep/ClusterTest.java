@@ -64,7 +64,7 @@ class ClusterTest {
                     new Socket(address[0], Integer.parseInt(address[1])).close();
                 } catch (ConnectException refused) {
                     throw refused;
-                } catch (SocketException reset) {
+                } catch (SocketException _) {
                     // A listener that closes resets the connections in its queue.
                 }
             }
