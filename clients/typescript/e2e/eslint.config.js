@@ -1,4 +1,5 @@
 import js from "@eslint/js";
-import ts from "typescript-eslint";
+import { defineConfig } from "eslint/config";
+import ts from "typescript-eslint"; // it accepts no TypeScript after 6.0, so package.json stays there
 
-export default ts.config(js.configs.recommended, ...ts.configs.strict);
+export default defineConfig(js.configs.recommended, ...ts.configs.strict);
