@@ -4,7 +4,7 @@
   <artifactId>loyalty</artifactId>
   <version>1</version>
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
   </properties>
   <dependencies>
@@ -14,22 +14,22 @@
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId>
-      <version>1.7.36</version>
+      <version>1.7.36</version> <!-- the API version that Kafka uses -->
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId>
-      <version>5.13.4</version><scope>test</scope>
+      <version>6.1.3</version><scope>test</scope>
     </dependency>
     <dependency> <!-- runs the test without Maven -->
       <groupId>org.junit.platform</groupId><artifactId>junit-platform-console</artifactId>
-      <version>1.13.4</version><scope>test</scope>
+      <version>6.1.3</version><scope>test</scope>
     </dependency>
   </dependencies>
   <build>
     <plugins>
-      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
-      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.14.0</version></plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.3</version></plugin>
+      <plugin><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+      <plugin><artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.7.0</version></plugin>
     </plugins>
   </build>
 </project>

@@ -54,7 +54,7 @@ class PaymentsTest {
         var text = new StringDeserializer();
         try (var consumer = new KafkaConsumer<>(config, text, text)) {
             consumer.assign(List.of(new TopicPartition("receipts", 0)));
-            var last = PAYMENTS.get(PAYMENTS.size() - 1);
+            var last = PAYMENTS.getLast();
             for (int idle = 0; !receipts.contains(last) && idle < PATIENCE; idle++) {
                 for (var receipt : consumer.poll(Duration.ofSeconds(1))) {
                     receipts.add(receipt.value());
