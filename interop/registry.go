@@ -17,10 +17,10 @@ import (
 	"github.com/lockstep/lockstep/internal/testkit/harness"
 )
 
-// registryRecipe is the version of Apicurio Registry to fetch, the newest that runs on Java 17.
+// registryRecipe is the version of Apicurio Registry to fetch.
 const registryRecipe = "java/apicurio.version"
 
-// registry is a schema registry that keeps its schemas in a compacted topic, and has nothing else to keep them in.
+// registry is a schema registry that keeps its schemas in a topic, and has nothing else to keep them in.
 func registry() *suite {
 	return &suite{client: "Apicurio Registry", patience: 3 * time.Minute, version: func() string { return pinned(registryRecipe, "") }, need: needRegistry, cases: []testCase{
 		{"schemas outlive the registry", schemasOutlive},
@@ -47,8 +47,10 @@ func needRegistry(ctx context.Context, e *env) error {
 
 // schemasOutlive registers schemas, ends the registry, and finds them again through a new one.
 func schemasOutlive(ctx context.Context, e *env) error {
-	compact := "compact"
-	topic, err := e.topicNamed(ctx, e.name("_schemas"), 1, map[string]*string{"cleanup.policy": &compact})
+	// The registry does not start on a topic that is compacted or has a retention limit.
+	policy, unlimited := "delete", "-1"
+	keepAll := map[string]*string{"cleanup.policy": &policy, "retention.ms": &unlimited, "retention.bytes": &unlimited}
+	topic, err := e.topicNamed(ctx, e.name("_schemas"), 1, keepAll)
 	if err != nil {
 		return err
 	}
@@ -83,21 +85,19 @@ type registryServer struct {
 }
 
 func (e *env) startRegistry(ctx context.Context, topic string) (*registryServer, error) {
-	port, err := harness.Ports(1)
+	port, err := harness.Ports(2)
 	if err != nil {
 		return nil, err
 	}
-	jars, err := filepath.Glob(filepath.Join(e.cache, "registry", "*-runner.jar"))
-	if err != nil || len(jars) != 1 {
-		return nil, errors.Join(err, fmt.Errorf("%d registries are installed", len(jars)))
-	}
+	jar := filepath.Join(e.cache, "registry", "quarkus-run.jar")
 	r := &registryServer{address: fmt.Sprintf("http://127.0.0.1:%d/apis/ccompat/v7", port)}
 	options := []string{"-Xmx400m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"}
 	for p := range strings.Lines(e.login.properties("admin.", "consumer.", "producer.")) {
 		options = append(options, "-Dapicurio.kafkasql."+strings.TrimSpace(p))
 	}
 	options = append(options, "-Dapicurio.storage.kind=kafkasql", "-Dapicurio.kafkasql.bootstrap.servers="+e.bootstrap,
-		"-Dapicurio.kafkasql.topic="+topic, fmt.Sprintf("-Dquarkus.http.port=%d", port), "-Dquarkus.http.host=127.0.0.1", "-jar", jars[0])
+		"-Dapicurio.kafkasql.topic="+topic, fmt.Sprintf("-Dquarkus.http.port=%d", port), "-Dquarkus.http.host=127.0.0.1",
+		fmt.Sprintf("-Dquarkus.management.port=%d", port+1), "-Dquarkus.management.host=127.0.0.1", "-jar", jar)
 	cmd := exec.CommandContext(ctx, "java", options...)
 	cmd.Dir = e.dir
 	if r.java, err = harness.Start(cmd, filepath.Join(e.dir, "registry.log")); err != nil {
