@@ -107,10 +107,14 @@ func (e *env) loggedIn(args []string) ([]string, error) {
 // jars is the folder of Kafka's jars in the cache.
 func (e *env) jars() string { return cmp.Or(e.kafka, "java") }
 
+// quietJVM allows what Kafka's codecs and RocksDB do. Otherwise Java prints warnings, which would
+// become part of a tool's output, and the first line of its error.
+const quietJVM = "--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow"
+
 // jvm runs a class among the jars of a name; its heap is small, for several may run beside a cluster.
 func (e *env) jvm(ctx context.Context, jars, in string, class string, args ...string) (string, error) {
 	tools := harness.Kafka{Lib: filepath.Join(e.cache, jars, "lib"), LogLevel: "error",
-		JVM: "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"}
+		JVM: "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 " + quietJVM}
 	cmd := tools.Tool(ctx, class, args...)
 	var out, logged bytes.Buffer
 	cmd.Env = append(os.Environ(), e.login.variables()...)

@@ -17,6 +17,6 @@
       <version>${kafka.version}</version><classifier>test-fixtures</classifier>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
-    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency> <!-- the API version that Kafka uses -->
   </dependencies>
 </project>
