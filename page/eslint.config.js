@@ -1,7 +1,8 @@
 import js from "@eslint/js";
-import ts from "typescript-eslint";
+import { defineConfig } from "eslint/config";
+import ts from "typescript-eslint"; // it accepts no TypeScript after 6.0, so package.json stays there
 
-export default ts.config({ ignores: ["out", "src/wasm_exec.js"] }, js.configs.recommended, ...ts.configs.strict, {
+export default defineConfig({ ignores: ["out", "src/wasm_exec.js"] }, js.configs.recommended, ...ts.configs.strict, {
   rules: { "@typescript-eslint/no-non-null-assertion": "off" },
 }, {
   files: ["test/**/*.js"],
