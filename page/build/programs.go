@@ -69,7 +69,9 @@ func septets(data string) string {
 func (p program) build(out string, well bool) error {
 	wasm := filepath.Join("out", p.name+".wasm")
 	args := append([]string{"build", "-trimpath", "-ldflags=-s -w", "-o", wasm}, p.flags...)
-	if err := run([]string{"GOOS=js", "GOARCH=wasm"}, "go", append(args, p.source)...); err != nil {
+	// The second version of encoding/json adds 0.3 MB to the download.
+	env := []string{"GOOS=js", "GOARCH=wasm", "GOEXPERIMENT=nojsonv2"}
+	if err := run(env, "go", append(args, p.source)...); err != nil {
 		return err
 	}
 	packed, err := pack(wasm, well)
