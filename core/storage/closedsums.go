@@ -73,7 +73,18 @@ func (r *logReader) compareClosedSums(g *segment, tail *recovery.Tail) {
 		return
 	}
 	l.reportFile(l.pathOf(g.base, logSuffix), errNotAsClosed)
-	// The manifest has no first batch to tell an empty segment from another log's.
-	wasEmpty := sums>>32 == l.activeSum(g, 0) && max(r.o.RecoveryPoint, r.o.HighWatermark) <= g.base
+}
+
+// checkWasEmpty finds batches in a last segment that was empty at the shutdown. The manifest has no
+// first batch to tell such a segment from another log's.
+func (r *logReader) checkWasEmpty(g *segment, size int64) {
+	l := r.log
+	if l.home == nil || size == 0 || max(r.o.RecoveryPoint, r.o.HighWatermark) > g.base {
+		return
+	}
+	none := checksum(nil)
+	empty := &segment{base: g.base, sums: segmentSums{index: none, times: none, aborted: none}}
+	sums, isKnown := l.home.closedSums[l.partition]
+	wasEmpty := isKnown && sums>>32 == l.activeSum(empty, 0)
 	g.isForeign = g.isForeign || wasEmpty
 }

@@ -18,12 +18,17 @@ const inlineTailBytes = 16 << 10
 
 // readTail reads the last segment of a cleanly closed log, from its last index entry on.
 func (r *logReader) readTail(next func(error)) {
-	if !r.scope.IsTrusted || len(r.all) == 0 {
+	if len(r.all) == 0 {
 		next(nil)
 		return
 	}
 	last := len(r.all) - 1
 	l, g := r.log, r.all[last]
+	if !r.scope.IsTrusted {
+		r.checkWasEmpty(g, g.size)
+		next(nil)
+		return
+	}
 	size, tail := g.size, &recovery.Tail{End: recovery.Offset(g.base), IsValid: true}
 	visit := func(s *Span) bool {
 		if s.Kind != SpanValid {
@@ -49,6 +54,7 @@ func (r *logReader) readTail(next func(error)) {
 		},
 		func(next func(error)) {
 			r.compareClosedSums(g, tail)
+			r.checkWasEmpty(g, size)
 			r.found.Tail = tail
 			r.scope = recovery.Survey(&r.found)
 			next(nil)
