@@ -117,6 +117,21 @@ func (w *smallWorld) leaveValidBatches(f *Fault) {
 		return
 	}
 	f.Damage, f.File, f.At = ForeignFile, AnySegment, 400*time.Millisecond
+	if w.IntN(2) == 0 {
+		w.fillWhileDown(f)
+	}
+}
+
+// fillWhileDown leaves the first topic empty until a follower has stopped. That node then returns
+// to a leader whose log is longer than the foreign segment, and has the same epoch.
+func (w *smallWorld) fillWhileDown(f *Fault) {
+	other := *w.topic()
+	other.Name = "t1"
+	w.o.Topics, w.o.Txns[0].Topics = append(w.o.Topics, other), other.Name
+	w.o.Producers[0].Interval, w.o.Producers[0].Keep = 50*time.Millisecond, "36-80"
+	w.o.Cluster.LogDirs, f.File = 0, w.topic().Name+"-0/00000000000000000000.log"
+	f.Target, f.On, f.Delay, f.For = of(RoleFollower, w.focus), "", 0, 3*time.Second
+	f.At = time.Second // the other logs have batches
 }
 
 func (f *Fault) isCopy() bool {
