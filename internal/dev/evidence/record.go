@@ -85,14 +85,14 @@ func newAttempt(commit string, s step) attempt {
 }
 
 // repeatOn makes the steps that check the core run again on a later commit, with its seeds. The
-// steps that have not run yet move to that commit too.
-func (r *record) repeatOn(commit string, steps []step) error {
+// named steps, and those that have not run yet, move to that commit too.
+func (r *record) repeatOn(commit string, steps []step, named []string) error {
 	for _, e := range r.Steps {
 		i := slices.IndexFunc(steps, func(s step) bool { return s.name == e.Name })
 		if i < 0 || e.Commit == commit {
 			continue
 		}
-		if !steps[i].checksCore && e.Outcome != pending {
+		if !steps[i].checksCore && e.Outcome != pending && !slices.ContainsFunc(named, e.matches) {
 			continue
 		}
 		if e.isOpen() && e.Replay == nil { // a failure that its replay has not passed stays open

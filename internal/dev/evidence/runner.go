@@ -92,7 +92,7 @@ func (r *runner) repeatOnHead() error {
 	if err != nil {
 		return err
 	}
-	return r.record.repeatOn(head, r.plan(head))
+	return r.record.repeatOn(head, r.plan(head), r.only)
 }
 
 func (r *runner) checkOptions() error {

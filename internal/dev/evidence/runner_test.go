@@ -271,4 +271,6 @@ func TestAStepThatHasNotRunMovesToTheLaterCommit(t *testing.T) {
 	commit(t, "new")
 	page, err = run(t.Context(), options{again: true})
 	expect(t, page, err, nil, "a              passed: old", "b              passed: new")
+	page, err = run(t.Context(), options{again: true, only: []string{"a"}})
+	expect(t, page, err, nil, "a              passed: new")
 }
