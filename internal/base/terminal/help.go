@@ -35,7 +35,27 @@ func Help(w io.Writer, text string, flags *pflag.FlagSet) {
 	}
 	text = strings.Join(paragraphs, "\n\n") + "\n"
 	if flags != nil {
-		text += "\n" + flags.FlagUsagesWrapped(columns)
+		text += "\n" + withPlainSwitches(flags).FlagUsagesWrapped(columns)
 	}
 	_, _ = io.WriteString(w, Fit(text, columns))
 }
+
+// plainSwitch is a boolean flag that pflag lists without "[=true|false]".
+type plainSwitch struct{ pflag.Value }
+
+// withPlainSwitches returns a copy of the flags for the help.
+func withPlainSwitches(flags *pflag.FlagSet) *pflag.FlagSet {
+	plain := pflag.NewFlagSet(flags.Name(), pflag.ContinueOnError)
+	plain.SortFlags = flags.SortFlags
+	flags.VisitAll(func(f *pflag.Flag) {
+		listed := *f
+		if f.Value.Type() == "bool" && f.DefValue == "false" {
+			listed.Value = plainSwitch{f.Value}
+		}
+		plain.AddFlag(&listed)
+	})
+	return plain
+}
+
+// String is the default, whatever the command line has set.
+func (plainSwitch) String() string { return "false" }
