@@ -10,6 +10,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/streams"
 	"github.com/lockstep/lockstep/core/wire"
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -119,7 +120,7 @@ func (k *call) createForStreams(
 	}
 	for i := range resp.Status {
 		if resp.Status[i].StatusCode == streams.MissingInternalTopics {
-			resp.Status[i].StatusDetail += detail
+			resp.Status[i].StatusDetail = kstring.Message(resp.Status[i].StatusDetail + detail)
 		}
 	}
 	if len(refused) == 0 {

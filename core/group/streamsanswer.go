@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/streams"
+	"github.com/lockstep/lockstep/internal/kafka/kstring"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -50,7 +51,7 @@ func (b *streamsBeat) status(c *streamsGroup) []kmsg.StreamsGroupHeartbeatRespon
 	status := []kmsg.StreamsGroupHeartbeatResponseStatus{}
 	add := func(code int8, detail string) {
 		status = append(
-			status, kmsg.StreamsGroupHeartbeatResponseStatus{StatusCode: code, StatusDetail: detail},
+			status, kmsg.StreamsGroupHeartbeatResponseStatus{StatusCode: code, StatusDetail: kstring.Message(detail)},
 		)
 	}
 	if b.is.meta.topologyEpoch < b.topology.Epoch {
