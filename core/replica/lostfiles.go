@@ -41,8 +41,9 @@ func (f *following) checkStart() {
 		if p.log.IsMixed() {
 			why = filesMixed
 		}
-		if why == filesMixed || start < p.log.LocalStartOffset() {
-			// A broker with such a log registers as unclean, so it will soon be out of sync.
+		// A broker that starts with such a log registers as unclean, and will soon be out of sync.
+		mayRestart := p.isOutOfSync() || p.m.logs.CleanShutdownEpoch() < 0
+		if (why == filesMixed || start < p.log.LocalStartOffset()) && mayRestart {
 			at := logOffset(start) // all records are unsaved: the leader's copy may be corrupt
 			if !p.isOutOfSync() || f.restart(restart{why: why, at: at, unsaved: at}) != nil {
 				f.delay(p.m.cfg.FetchBackoff)
@@ -94,7 +95,8 @@ func (f *following) checkEnd() {
 	})
 }
 
-// endsBy reports whether a response shows that the leader has committed nothing from an offset on.
+// endsBy reports whether a response shows that the leader has no committed batch at an offset:
+// it has committed nothing from there on, or its log starts later.
 //
 // Counter-example if the follower then kept its batch: a flipped bit gives B's last batch the next
 // epoch. The leader of that epoch has no batch there yet, and appends one before B's first fetch.

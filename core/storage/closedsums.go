@@ -79,7 +79,7 @@ func (r *logReader) compareClosedSums(g *segment, tail *recovery.Tail) {
 // first batch to tell such a segment from another log's.
 func (r *logReader) checkWasEmpty(g *segment, size int64) {
 	l := r.log
-	if l.home == nil || size == 0 || max(r.o.RecoveryPoint, r.o.HighWatermark) > g.base {
+	if l.home == nil || !r.o.Clean || size == 0 || max(r.o.RecoveryPoint, r.o.HighWatermark) > g.base {
 		return
 	}
 	none := checksum(nil)

@@ -174,6 +174,7 @@ func TestALogWithoutItsManifestDoubtsItsStartUntilItIsAccepted(t *testing.T) {
 		}
 		s.wait(3 * lateWriteDelay)
 		s.must("shutdown", s.m.Shutdown)
+		s.disk.Lose(recoveryPointFile)
 	}
 	if s.restart(); s.log.IsStartInDoubt() {
 		t.Error("the start is still in doubt")

@@ -9,10 +9,12 @@ func (m *Manager) distrustCleanShutdown(d *LogDir) {
 		if m.strays.all.Has(&stray{home: d, name: p.Topic}) {
 			continue
 		}
-		l := m.Get(p)
-		if l == nil || l.written < max(synced, d.highWatermarks[p]) {
+		if l := m.Get(p); l == nil || l.written < max(synced, d.highWatermarks[p]) {
 			d.cleanEpoch = -1
-		} else if l.shortened || l.IsStartInDoubt() {
+		}
+	}
+	for _, l := range m.in(d) { // the checkpoint may lack them
+		if l.shortened || l.IsStartInDoubt() {
 			d.cleanEpoch = -1
 		}
 	}

@@ -43,8 +43,8 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 		})
 	}
 	// A repair's copy is as compacted as its source, so it may have values that this log had removed.
-	on.After[event.RecordsRepaired].Add(func(r *logmodel.Replica, _ *event.Event) {
-		c.tombstones.forgetFrom(r, 0)
+	on.After[event.RecordsRepaired].Add(func(r *logmodel.Replica, e *event.Event) {
+		c.tombstones.forgetFrom(r, e.Offset)
 	})
 	on.Opened.Add(c.onOpened)
 	on.Audit.Add(c.checkDeletedValues)

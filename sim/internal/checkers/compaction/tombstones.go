@@ -60,7 +60,8 @@ func (c *Checker) onSegmentsReplaced(r *logmodel.Replica, _ *event.Event) {
 	}
 }
 
-// onOpened leaves out a log with files from different moments. Its broker fetches it again.
+// onOpened leaves out a log with files from different moments. A follower fetches it again, and
+// the audit checks one that has been elected first.
 func (c *Checker) onOpened(r *logmodel.Replica, log inspect.Replica) {
 	if l, ok := log.(interface{ IsMixed() bool }); !ok || !l.IsMixed() {
 		c.checkDeletedValues(r, log)
