@@ -19,7 +19,7 @@ var pure = []string{
 	"unicode/utf8", // of names
 
 	module + "internal/base/periodic", // declarations of tasks, for the simulator
-	module + "internal/kafka/kstring", // strings beyond the protocol's limit
+	module + "internal/base/kstring",  // strings beyond the protocol's limit
 }
 
 const (

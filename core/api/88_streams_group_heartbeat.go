@@ -10,7 +10,7 @@ import (
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/streams"
 	"github.com/lockstep/lockstep/core/wire"
-	"github.com/lockstep/lockstep/internal/kafka/kstring"
+	"github.com/lockstep/lockstep/internal/base/kstring"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

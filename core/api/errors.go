@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core/wire"
-	"github.com/lockstep/lockstep/internal/kafka/kstring"
+	"github.com/lockstep/lockstep/internal/base/kstring"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 

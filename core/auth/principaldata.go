@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"github.com/lockstep/lockstep/internal/kafka/kstring"
+	"github.com/lockstep/lockstep/internal/base/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/coordinator"
-	"github.com/lockstep/lockstep/internal/kafka/kstring"
+	"github.com/lockstep/lockstep/internal/base/kstring"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

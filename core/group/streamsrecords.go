@@ -3,7 +3,7 @@ package group
 import (
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/streams"
-	"github.com/lockstep/lockstep/internal/kafka/kstring"
+	"github.com/lockstep/lockstep/internal/base/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

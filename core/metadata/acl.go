@@ -3,7 +3,7 @@ package metadata
 import (
 	"fmt"
 
-	"github.com/lockstep/lockstep/internal/kafka/kstring"
+	"github.com/lockstep/lockstep/internal/base/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 
 	"github.com/lockstep/lockstep/core/auth"

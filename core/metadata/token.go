@@ -1,7 +1,7 @@
 package metadata
 
 import (
-	"github.com/lockstep/lockstep/internal/kafka/kstring"
+	"github.com/lockstep/lockstep/internal/base/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 

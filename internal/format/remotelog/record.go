@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/lockstep/lockstep/internal/kafka/kstring"
+	"github.com/lockstep/lockstep/internal/base/kstring"
 	"github.com/twmb/franz-go/pkg/kbin"
 )
 
