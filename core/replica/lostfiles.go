@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/core/wire"
 )
 
@@ -56,58 +57,66 @@ func (f *following) checkStart() {
 }
 
 // checkEnd precedes the first fetch of a log with a batch that recovery could not confirm. The
-// follower truncates before that batch if the leader has another one there. It does not truncate
-// unasked: the batch is nearly always right, and this may be its last copy.
+// follower truncates before that batch if the leader has another one there, or none yet. It does
+// not truncate unasked: the batch is nearly always right, and this may be its last copy.
 //
-// Counter-example without it: a flipped bit raises B's last batch from offset 8 to 12 in a
-// compacted log. B fetches from 13 on, and joins the ISR without the records 9 to 12.
+// Counter-examples without it:
+//  1. A flipped bit raises B's last batch from offset 8 to 12 in a compacted log. B fetches from
+//     13 on, and joins the ISR without the records 9 to 12.
+//  2. A flipped bit gives B's last batch the next epoch. The leader of that epoch appends its first
+//     batch at that offset before B's first fetch, and the logs seem equal.
 func (f *following) checkEnd() {
-	p, fetcher, epoch, own := f.p, f.fetcher, f.p.leaderEpoch, f.p.log.Unconfirmed()
-	if own == nil || f.isEndChecked || !p.isOutOfSync() {
+	own := f.p.log.Unconfirmed()
+	if own == nil || f.isEndChecked || !f.p.isOutOfSync() {
 		return
 	}
 	f.state = resetting
+	f.ask(latestTimestamp, func(end int64) {
+		if end <= own.From {
+			f.endCheck(own, true)
+			return
+		}
+		f.compareEnd(own)
+	})
+}
+
+func (f *following) compareEnd(own *storage.UnconfirmedBatch) {
+	p, fetcher, epoch := f.p, f.fetcher, f.p.leaderEpoch
 	req := p.repairFetch(own.From, false)
 	part := &req.Topics[0].Partitions[0]
 	part.CurrentLeaderEpoch, part.PartitionMaxBytes = epoch, 1
 	lane := p.m.peers.Lane("list-offsets")
 	lane.Send(fetcher.addr, req, p.m.cfg.FetchTimeout, func(r *wire.Response, err error) {
 		isAnswered, differs := err == nil && !isFromOtherRole(r), false
-		if isAnswered {
+		if isAnswered { // without a batch, the next fetch finds out where the logs diverge
 			b, _, bad := record.Parse(fetchedCopy(r).Batches)
-			differs = bad == nil && !own.Allows(b) || bad != nil && endsBy(r, own.From)
+			differs = bad == nil && !own.Allows(b)
 		}
 		r.Release()
 		if f.fetcher != fetcher || f.state != resetting || p.leaderEpoch != epoch || !p.isOnline() {
 			return
 		}
-		from := max(own.From, p.log.LogStartOffset())
-		differs = differs && p.log.Unconfirmed() == own && p.isOutOfSync()
-		if !isAnswered || differs && !f.mayDrop(from) {
+		if !isAnswered {
 			f.delay(p.m.cfg.FetchBackoff)
 			return
 		}
-		if f.isEndChecked = true; differs {
-			p.emit(event.Diverged, p.leaderID, from, "")
-			f.truncateTo(from)
-		}
-		f.resume()
+		f.endCheck(own, differs)
 	})
 }
 
-// endsBy reports whether a response shows that the leader has no committed batch at an offset:
-// it has committed nothing from there on, or its log starts later.
-//
-// Counter-example if the follower then kept its batch: a flipped bit gives B's last batch the next
-// epoch. The leader of that epoch has no batch there yet, and appends one before B's first fetch.
-func endsBy(r *wire.Response, offset int64) bool {
-	topics := r.Body.(*kmsg.FetchResponse).Topics
-	if len(topics) != 1 || len(topics[0].Partitions) != 1 {
-		return false
+func (f *following) endCheck(own *storage.UnconfirmedBatch, differs bool) {
+	p := f.p
+	from := max(own.From, p.log.LogStartOffset())
+	differs = differs && p.log.Unconfirmed() == own && p.isOutOfSync()
+	if differs && !f.mayDrop(from) {
+		f.delay(p.m.cfg.FetchBackoff)
+		return
 	}
-	part := &topics[0].Partitions[0]
-	return part.ErrorCode == kerr.OffsetOutOfRange.Code ||
-		part.ErrorCode == 0 && part.HighWatermark <= offset
+	if f.isEndChecked = true; differs {
+		p.emit(event.Diverged, p.leaderID, from, "")
+		f.truncateTo(from)
+	}
+	f.resume()
 }
 
 // isFromOtherRole reports whether a response's sender does not lead in the fetch's epoch.
