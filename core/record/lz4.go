@@ -200,7 +200,8 @@ func (d *lz4Decoder) nextBlock() ([]byte, error) {
 	return room[:n], nil
 }
 
-// cutLz4Sequence cuts a sequence off a block. The last one has only its literal.
+// cutLz4Sequence cuts a sequence off a block. The last one has only its literal, whatever
+// its token says of a match.
 func cutLz4Sequence(p []byte) (s sequence, rest []byte, err error) {
 	const leastMatch = 4
 	token := p[0]
@@ -208,7 +209,7 @@ func cutLz4Sequence(p []byte) (s sequence, rest []byte, err error) {
 	if !ok || n > len(p) {
 		return s, nil, errCodec
 	}
-	if s.literal, p = p[:n], p[n:]; len(p) == 0 && token&15 == 0 {
+	if s.literal, p = p[:n], p[n:]; len(p) == 0 {
 		return s, nil, nil
 	}
 	if len(p) < 2 {
