@@ -8,7 +8,7 @@ import (
 )
 
 // Inlining adds to the download, so only the runtime and the simulator's inner loop keep it.
-// scripts/digests uses these flags too, and so the same compiled packages.
+// scripts/digests uses these flags too.
 //
 //go:embed gcflags.txt
 var gcflags string
