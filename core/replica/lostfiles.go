@@ -23,7 +23,8 @@ func (p *Partition) isOutOfSync() bool {
 
 // checkStart precedes the first fetch of a log that may have lost its oldest segments. If the
 // leader's log starts earlier, or the log's files are from different moments, the follower fetches
-// all of it again.
+// all of it again. A broker that starts with such a log registers as unclean, so its replica is out
+// of sync before it follows.
 //
 // Counter-example without it: an operator removes all old files of B's log, with the manifest. B
 // joins the ISR and leads. Its followers take its log start, and delete the last copies.
@@ -42,11 +43,9 @@ func (f *following) checkStart() {
 		if p.log.IsMixed() {
 			why = filesMixed
 		}
-		// A broker that starts with such a log registers as unclean, and will soon be out of sync.
-		mayRestart := p.isOutOfSync() || p.m.logs.CleanShutdownEpoch() < 0
-		if (why == filesMixed || start < p.log.LocalStartOffset()) && mayRestart {
+		if (why == filesMixed || start < p.log.LocalStartOffset()) && p.isOutOfSync() {
 			at := logOffset(start) // all records are unsaved: the leader's copy may be corrupt
-			if !p.isOutOfSync() || f.restart(restart{why: why, at: at, unsaved: at}) != nil {
+			if f.restart(restart{why: why, at: at, unsaved: at}) != nil {
 				f.delay(p.m.cfg.FetchBackoff)
 				return
 			}

@@ -68,3 +68,27 @@ func TestFollowerFetchesAnUnconfirmedBatchAgainOnlyIfItDiffers(t *testing.T) {
 		})
 	}
 }
+
+// A follower in the ISR must not wait to leave it: as an eligible leader it would wait for ever.
+func TestFollowerFetchesAMixedLogAgainOnlyOutsideOfTheISR(t *testing.T) {
+	for _, isr := range [][]int32{{1, 2}, {1, 2, 3}} {
+		c := newCluster(t, 3, nil)
+		n := c.nodes[3]
+		c.mustProduce(c.leader(), -1, "a")
+		n.kill(false)
+		if err := n.disk.Put("t-0/mixed-files", []byte{}); err != nil {
+			t.Fatal(err)
+		}
+		c.change(1, isr...)
+		n.start()
+		c.publish(1, 2, 3)
+		c.mustProduce(c.leader(), 1, "b")
+		c.run(2 * time.Second) // less than the lag time
+		if n.leo() != 2 || n.partition().log.IsMixed() {
+			t.Errorf("ISR %v: the follower is at offset %d", isr, n.leo())
+		}
+		if isEmptied := n.count(event.Truncated) > 0; isEmptied != (len(isr) == 2) {
+			t.Errorf("ISR %v: the follower has emptied its log: %t", isr, isEmptied)
+		}
+	}
+}
