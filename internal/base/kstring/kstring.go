@@ -1,13 +1,13 @@
 // Package kstring handles strings that may exceed the 32,767 bytes of Kafka's protocol.
 //
-// A string of a request is within that limit, but one that the broker builds from it may not be.
+// A string of a request is within that limit, but the broker may build a longer string from it.
 // For such a string franz-go's kbin appends nothing, and its kmsg encodes the whole message as nil.
 package kstring
 
 import (
 	"encoding/binary"
 	"math"
-	"unicode/utf8"
+	"strings"
 
 	"github.com/lockstep/lockstep/internal/base/invariant"
 )
@@ -18,7 +18,7 @@ func Append(dst []byte, s string) []byte {
 	return append(binary.BigEndian.AppendUint16(dst, uint16(len(s))), s...)
 }
 
-// AppendCompact appends a string of any length. Stored records may have one beyond the limit.
+// AppendCompact appends a string of any length. Stored records may exceed the limit.
 func AppendCompact(dst []byte, s string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(s))+1), s...)
 }
@@ -37,9 +37,5 @@ func Message(text string) string {
 		return text
 	}
 	const mark = "..."
-	end := math.MaxInt16 - len(mark)
-	for least := end - utf8.UTFMax; end > least && !utf8.RuneStart(text[end]); {
-		end--
-	}
-	return text[:end] + mark
+	return strings.ToValidUTF8(text[:math.MaxInt16-len(mark)], "") + mark
 }
