@@ -49,13 +49,10 @@ func withPlainSwitches(flags *pflag.FlagSet) *pflag.FlagSet {
 	plain.SortFlags = flags.SortFlags
 	flags.VisitAll(func(f *pflag.Flag) {
 		listed := *f
-		if f.Value.Type() == "bool" && f.DefValue == "false" {
+		if f.Value.Type() == "bool" {
 			listed.Value = plainSwitch{f.Value}
 		}
 		plain.AddFlag(&listed)
 	})
 	return plain
 }
-
-// String is the default, whatever the command line has set.
-func (plainSwitch) String() string { return "false" }
