@@ -21,6 +21,7 @@ type testVoters struct {
 	world *virtual.World
 	net   *simnet.Net
 	nodes []*Broker
+	envs  []env.Env
 }
 
 // newVoters returns nodes that have not started.
@@ -45,11 +46,12 @@ func newVoters(t *testing.T, size int) *testVoters {
 			t.Fatal(err)
 		}
 		loop := w.world.Node(id)
-		w.nodes = append(w.nodes, New(env.Env{
+		w.envs = append(w.envs, env.Env{
 			Loop: loop, Disk: simdisk.New(loop, 1, simdisk.Options{}), Event: event.Discard,
 			Net:  w.net.Host(fmt.Sprint("n", id), loop),
 			Rand: func(purpose string) *rand.Rand { return virtual.Rand(1, fmt.Sprint(id, purpose)) },
-		}, cfg))
+		})
+		w.nodes = append(w.nodes, New(w.envs[id], cfg))
 	}
 	return w
 }
@@ -73,4 +75,44 @@ func startVoters(t *testing.T, size int) *testVoters {
 		t.Fatalf("%d nodes have started with %v", size, results)
 	}
 	return w
+}
+
+// kill ends a node's process, and returns its disk.
+func (w *testVoters) kill(id int) *simdisk.Disk {
+	e := w.envs[id]
+	e.Loop.(*virtual.Node).Kill()
+	e.Disk.(*simdisk.Disk).Kill()
+	e.Net.(*simnet.Host).Crash(false)
+	return e.Disk.(*simdisk.Disk)
+}
+
+// restart starts a killed node, and runs the cluster for a minute.
+func (w *testVoters) restart(id int) {
+	b := New(w.envs[id], w.nodes[id].cfg)
+	w.nodes[id] = b
+	b.env.Loop.AfterFunc(0, func() { b.Start(func(error) {}) })
+	w.run(time.Minute)
+}
+
+// Node 0 is down, and may have committed records that node 1 lacks after a file-by-file copy.
+func TestAVoterWithAMixedLogVotesOnlyAfterTheOthersHaveReported(t *testing.T) {
+	for _, isMixed := range []bool{false, true} {
+		w := startVoters(t, 3)
+		w.kill(0)
+		w.kill(2)
+		if d := w.kill(1); isMixed {
+			if err := errors.Join(d.Put("t-0/00000000000000000000.log", []byte{}),
+				d.Put("t-0/mixed-files", []byte{})); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w.restart(1)
+		w.restart(2)
+		if w.nodes[2].ready == isMixed {
+			t.Errorf("mixed=%t: two voters have formed a quorum: %t", isMixed, w.nodes[2].ready)
+		}
+		if w.restart(0); !w.nodes[1].ready || !w.nodes[1].quorum.MayVote() {
+			t.Errorf("mixed=%t: node 1 has not returned to the quorum", isMixed)
+		}
+	}
 }

@@ -98,7 +98,7 @@ const (
 
 	LogDirOffline // a log directory failed, and the broker goes on with the others. Note: which, and why
 
-	RaftProbation    // a controller may have forgotten what it promised, and does not vote; or it may vote again. Note: "began" or "ended"
+	RaftProbation    // a controller may have forgotten what it promised, and does not vote; or it may vote again. Note: "began", "behind", "copied" or "ended"
 	FeaturesUnserved // the cluster runs features that this broker does without. Note: which, with their levels
 
 	LogSetAside  // the metadata does not know a log's partition: its directory has another name. Offset: log end offset, Len: bytes, Note: the new path

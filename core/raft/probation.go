@@ -8,6 +8,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/internal/tagged"
+	"github.com/lockstep/lockstep/core/invariant"
 	"github.com/lockstep/lockstep/core/storage"
 	"github.com/lockstep/lockstep/disk"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -70,6 +71,7 @@ type probation struct {
 	present   []int32     // the other voters that are in our epoch
 	presentIn int32       // that epoch
 	isCounted bool        // by the leader, with the fetch that is under way
+	isCopied  bool        // see DistrustFiles
 	all       int64       // the high watermark when this node first had all below it, plus one; 0: it has not yet
 }
 
@@ -84,6 +86,16 @@ type testimony struct {
 
 func (n *Node) onProbation() bool { return n.election.memory != remembers }
 
+// DistrustFiles puts a controller on probation whose files may be an earlier copy, so that it may
+// have voted and acknowledged more than they show. The caller must not have called Start.
+func (n *Node) DistrustFiles() {
+	invariant.Check(!n.started, "raft node distrusts its files after its start")
+	if n.cfg.CanBecomeVoter && !n.onProbation() {
+		n.election.memory = forgotten
+	}
+	n.probation.isCopied = true
+}
+
 // start begins the inquiries. An only voter has no other node to ask: what its directory holds is
 // all there is.
 func (p *probation) start() {
@@ -96,9 +108,12 @@ func (p *probation) start() {
 		n.election.memory = remembers
 		return
 	}
-	if isShort {
+	switch {
+	case isShort:
 		p.emit("behind") // in spite of what it once had
-	} else {
+	case p.isCopied:
+		p.emit("copied")
+	default:
 		p.emit("began")
 	}
 	p.inquire()

@@ -150,7 +150,9 @@ var eventLines = [event.NumKinds]eventLine{
 		return "the voters are " + e.Note
 	}},
 	event.RaftProbation: {logger: loggerRaft, level: levelWarn, text: probation,
-		levelOf: func(_ *node, e *event.Event) level { return levelIf(e.Note == "behind", levelWarn, levelInfo) }},
+		levelOf: func(_ *node, e *event.Event) level {
+			return levelIf(e.Note == "behind" || e.Note == "copied", levelWarn, levelInfo)
+		}},
 
 	event.MetadataSetAside: {logger: loggerRaft, level: levelWarn, text: metadataSetAside,
 		levelOf: func(_ *node, e *event.Event) level {
@@ -471,6 +473,10 @@ func probation(n *node, e *event.Event) string {
 			"that was committed: the files are corrupt or lost. This controller fetches the "+
 			"rest from the other voters, and does not vote until then",
 			n.cfg.LogDir, e.Offset)
+	case "copied":
+		return fmt.Sprintf("a log has files from different moments, so the metadata log in %s "+
+			"may be an earlier copy. This controller does not vote until the other voters have "+
+			"reported their logs", n.cfg.LogDir)
 	}
 	return fmt.Sprintf("%s has no quorum-state: either the cluster is new, or the volume with "+
 		"this controller's vote and its metadata log is not mounted or lost. It does not "+
