@@ -35,7 +35,7 @@ func (d *fileDamage) makeStale() {
 		x = past.Draw(x, d.stream("file"))
 	}
 	changes := past.Changes(x)
-	if !d.otherVotersAgree() {
+	if !d.mayRevertMetadata() {
 		changes = slices.DeleteFunc(changes, isOfQuorum)
 	}
 	if len(changes) == 0 {
@@ -59,21 +59,24 @@ func (d *fileDamage) makeStale() {
 	}
 }
 
-// otherVotersAgree reports whether the node's vote can forget no committed record. A voter cannot
-// notice that its metadata log is an earlier copy, so that log must be the only one that lags.
-func (d *fileDamage) otherVotersAgree() bool {
-	var ends []int64
+// mayRevertMetadata reports whether an earlier metadata log on the node loses no committed record.
+// Such a copy can look like the files after a crash, so all other voters must have equal logs.
+func (d *fileDamage) mayRevertMetadata() bool {
 	voters := d.cluster.QuorumVoters()
+	if !slices.Contains(voters, d.node.ID) {
+		return true
+	}
+	var ends []int64
 	for _, n := range d.cluster.Machines {
 		if n == d.node || !slices.Contains(voters, n.ID) {
 			continue
 		}
 		if !n.IsServing() {
-			return !slices.Contains(voters, d.node.ID)
+			return false
 		}
 		ends = append(ends, n.Broker.Raft().Log().LogEndOffset())
 	}
-	return len(slices.Compact(ends)) <= 1 || !slices.Contains(voters, d.node.ID)
+	return len(slices.Compact(ends)) <= 1
 }
 
 func isOfQuorum(c stale.Change) bool {

@@ -85,7 +85,7 @@ func newAttempt(commit string, s step) attempt {
 }
 
 // repeatOn makes the steps that check the core run again on a later commit, with its seeds. The
-// named steps, and those that have not run yet, move to that commit too.
+// named steps and the pending steps move to that commit too.
 func (r *record) repeatOn(commit string, steps []step, named []string) error {
 	for _, e := range r.Steps {
 		i := slices.IndexFunc(steps, func(s step) bool { return s.name == e.Name })

@@ -60,8 +60,8 @@ func (c *Checker) onSegmentsReplaced(r *logmodel.Replica, _ *event.Event) {
 	}
 }
 
-// onOpened leaves out a log with files from different moments. A follower fetches it again, and
-// the audit checks one that has been elected first.
+// onOpened leaves out a log with files from different moments. A follower fetches it again. If the
+// replica is elected before that, the audit checks its log.
 func (c *Checker) onOpened(r *logmodel.Replica, log inspect.Replica) {
 	if l, ok := log.(interface{ IsMixed() bool }); !ok || !l.IsMixed() {
 		c.checkDeletedValues(r, log)
