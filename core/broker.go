@@ -179,11 +179,9 @@ func (b *Broker) openLogs(done func(error)) {
 			return
 		}
 		b.logs = logs
-		logs.Each(func(l *storage.Log) {
-			if l.IsMixed() { // the metadata log of such a copy shows no sign of its own
-				b.quorum.DistrustFiles()
-			}
-		})
+		if logs.LooksCopied() { // the metadata log of such a copy shows no sign of its own
+			b.quorum.DistrustFiles()
+		}
 		for _, d := range b.dirs {
 			if err := d.Failure(); err != nil {
 				b.emit(event.LogDirOffline, d.Path+": "+err.Error())

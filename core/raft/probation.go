@@ -21,8 +21,8 @@ type memory int8
 
 const (
 	remembers memory = iota // quorum-state has its votes, and the log all that it acknowledged
-	forgotten               // there was no valid quorum-state: perhaps there was one on another disk
-	formatted               // the same, but an operator says that nothing was here before
+	forgotten               // quorum-state was invalid or missing, or the files may be outdated
+	formatted               // no quorum-state, and an operator says that nothing was here before
 	joining                 // the same, but an operator says that the cluster exists already
 )
 
@@ -51,9 +51,10 @@ func writeMemory(d disk.Disk, m memory, done func(error)) {
 	})
 }
 
-// probation is how a controller begins whose directory has no quorum-state. Its disk may be new, or not mounted, or replaced: it
-// may have voted, and it may have acknowledged records that are committed. Until the other voters have told it what it needs to
-// know, it neither votes nor stands, and the leader does not count what it has.
+// probation is how a controller begins whose disk may be new, not mounted, replaced, damaged or
+// copied. It may have voted, and it may have acknowledged records that are committed. Until the
+// other voters have reported their logs, it neither votes nor stands, and the leader does not
+// count its log.
 //
 // Counter-example without it: voters 1 and 2 commit a topic while 3 is down. All three lose their power, and 2 comes back before
 // its volume is mounted. 2 and 3 elect a leader that knows nothing of the topic, and 1 has to follow it.

@@ -17,6 +17,7 @@ type Manager struct {
 	logs     logTree
 	futures  logTree
 	rivals   []*Log // of partitions that have a log, in another directory: one of the two is of a topic that is no more
+	hadTwins bool   // at the start
 	pivot    Log
 	creating map[event.Partition]*LogDir // where
 	deleting map[deletion][]func()       // or setting aside: what waits for the end of each

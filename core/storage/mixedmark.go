@@ -18,6 +18,14 @@ type mixedMark struct {
 // has not run since. Any of its records may then be missing or outdated.
 func (l *Log) IsMixed() bool { return l.manifest.mixed.is }
 
+// LooksCopied reports whether the start has found a mixed log or twins. A file-by-file copy of a
+// running broker leaves those, and no crash does.
+func (m *Manager) LooksCopied() bool {
+	isCopied := m.hadTwins
+	m.Each(func(l *Log) { isCopied = isCopied || l.IsMixed() })
+	return isCopied
+}
+
 func (x *mixedMark) accept(l *Log) {
 	x.is, x.isEmptying = false, x.is && len(l.segments.dropped) > 0
 }

@@ -67,6 +67,7 @@ func (m *Manager) settleTwins(done func(error)) {
 		}
 		return isTwin
 	})
+	m.hadTwins = len(older) > 0
 	sequence(len(older), func(i int, next func(error)) {
 		m.setTwinAside(older[i], func() { next(m.failBrokenDirs()) })
 	}, done)

@@ -53,8 +53,14 @@ func TestStartKeepsTheNewerOfTwoLogsOfOneTopic(t *testing.T) {
 		if epoch := n.m.CleanShutdownEpoch(); epoch != -1 || !slices.ContainsFunc(n.events, isReport) {
 			t.Errorf("%s: clean epoch %d, events %v", name, epoch, n.events)
 		}
+		if !n.m.LooksCopied() {
+			t.Errorf("%s: the twins do not count as the sign of a copy", name)
+		}
 		if n.mustOpen(); n.m.StrayDir(testPartition, [16]byte{1}) != nil {
 			t.Errorf("%s: the partition may take the stray back", name)
+		}
+		if n.m.LooksCopied() {
+			t.Errorf("%s: the next start still sees a copy", name)
 		}
 	}
 }

@@ -463,7 +463,7 @@ func recordsCorrupt(_ *node, e *event.Event) string {
 		"repairs them from another replica", e.Partition, offsets(e), e.Note)
 }
 
-// probation says what a controller without quorum-state waits for, and that it waits no more.
+// probation says what a controller on probation waits for, and that it waits no more.
 func probation(n *node, e *event.Event) string {
 	switch e.Note {
 	case "ended":
@@ -474,9 +474,9 @@ func probation(n *node, e *event.Event) string {
 			"rest from the other voters, and does not vote until then",
 			n.cfg.LogDir, e.Offset)
 	case "copied":
-		return fmt.Sprintf("a log has files from different moments, so the metadata log in %s "+
-			"may be an earlier copy. This controller does not vote until the other voters have "+
-			"reported their logs", n.cfg.LogDir)
+		return fmt.Sprintf("the log directories look like a file-by-file copy, so the metadata "+
+			"log in %s may be outdated. This controller does not vote until the other voters "+
+			"have reported their logs", n.cfg.LogDir)
 	}
 	return fmt.Sprintf("%s has no quorum-state: either the cluster is new, or the volume with "+
 		"this controller's vote and its metadata log is not mounted or lost. It does not "+
