@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/lockstep/lockstep/core/env"
@@ -67,7 +68,10 @@ func (l *Log) journaledFile(g *segment) *journaledFile {
 }
 
 // Sync skips a segment that its log has fsynced. The removal of the file is the log's concern, and
-// must not fail the journal.
+// must not fail the journal. No fsync counts after the directory has failed.
+//
+// Counter-example: 1. The log's fsync fails, and the kernel marks the pages as clean. 2. A
+// checkpoint fsyncs the file again, which succeeds. 3. The journal discards the only durable copy.
 func (f *journaledFile) Sync(done func(error)) {
 	if f.seg.writes == f.seg.syncedWrites {
 		done(nil)
@@ -78,7 +82,7 @@ func (f *journaledFile) Sync(done func(error)) {
 			f.disk.relinker.log.fail("sync", err)
 			err = nil
 		}
-		done(err)
+		done(cmp.Or(err, f.disk.dir.reported, f.disk.dir.failure))
 	})
 }
 

@@ -169,3 +169,22 @@ func TestReplayReportsACorruptFrameAndAppliesTheOthers(t *testing.T) {
 		t.Errorf("events: %v", s.events)
 	}
 }
+
+func TestJournalKeepsTheEntriesOfASegmentWhoseOwnFsyncHasFailed(t *testing.T) {
+	s := newJournalScene(t, 1<<20)
+	s.appendEach(2, 0)
+	s.disk.ForgetFailedSyncs(true)
+	s.disk.FailNext(simdisk.OpSync, disk.ErrIO)
+	if s.await("fsync", s.log.syncer.syncSegments) == nil {
+		t.Fatal("the fsync does not fail")
+	}
+	s.log.fail("sync", &DiskError{Dir: s.log.home, Op: "fsync", Err: disk.ErrIO})
+	release := func(done func(error)) { s.log.home.journal.Release(s.log.dir, done) }
+	if s.await("checkpoint", release) == nil {
+		t.Error("a checkpoint has trusted the next fsync")
+	}
+	s.losePower()
+	if end := s.openIn(s.node, 0).LogEndOffset(); end != 3 {
+		t.Errorf("the log ends at %d, want 3", end)
+	}
+}
