@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lockstep/lockstep/core/event"
+	"github.com/lockstep/lockstep/core/invariant"
 )
 
 // A future log is a copy of a partition's log that is being made in another directory (KIP-113). It is its partition's log once it has all
@@ -14,6 +15,10 @@ import (
 //
 // At no time, crashes included, do two directories have a log by the partition's own name. Who finds a future log alone was ended
 // between the two renames: it is whole, and durable.
+//
+// A partition has at most one future log on its disks, so the next one waits until the last one has
+// lost its name. Counter-example: 1. A swap from A to B takes the name from the log in A. 2. A move
+// back begins a future log in A. 3. The broker is killed. 4. The start promotes the empty log.
 
 const futureSuffix = "-future"
 
@@ -139,16 +144,30 @@ func (m *Manager) CreateFuture(d *LogDir, p event.Partition, start int64, done f
 		}
 		done(future, nil)
 	}
-	// The swap needs the partition's name, which the log of an earlier topic may still have there.
-	m.afterDelete(deletion{p, d}, func() {
-		if m.Get(p) != l || !d.IsOnline() {
+	create := func() {
+		if m.Get(p) != l || m.AnyOffline() { // an offline directory may have the last future log
 			delete(m.makingFuture, p)
 			done(nil, ErrOffline)
 			return
 		}
 		options := OpenOptions{Partition: p, TopicID: l.topicID, Config: l.config}
 		m.openAs(d, futureName(p, id), options, saved{}, true, opened)
+	}
+	m.afterDelete(deletion{partition: p, isFuture: true}, func() {
+		// The swap needs the partition's name, which the log of an earlier topic may still have there.
+		m.afterDelete(deletion{partition: p, rivalIn: d}, create)
 	})
+}
+
+// releaseFuture forgets a future log that is about to lose its name. The caller calls the result
+// in the place of done, when that is durable.
+func (m *Manager) releaseFuture(l *Log, done func(error)) func(error) {
+	x := deletion{partition: l.partition, isFuture: true}
+	_, isBusy := m.deleting[x]
+	invariant.Check(!isBusy, "%s: two future logs at a time", l.partition)
+	m.futures.Delete(l)
+	m.deleting[x] = nil
+	return func(err error) { m.endDelete(x, func() { done(err) }) }
 }
 
 // DeleteFuture removes a partition's future log, if it has one.
@@ -158,8 +177,7 @@ func (m *Manager) DeleteFuture(p event.Partition, done func(error)) {
 		done(nil)
 		return
 	}
-	m.futures.Delete(l)
-	l.Delete(done)
+	l.Delete(m.releaseFuture(l, done))
 }
 
 // CanSwap reports whether a future log has all that the log has, and neither is about to change.

@@ -411,3 +411,29 @@ func TestAFutureLogOfAFailedDirectoryCostsNoCleanShutdown(t *testing.T) {
 	}
 	n.must("shutdown", n.m.Shutdown)
 }
+
+// The first future log is about to take the log's place, or is being deleted, on a disk that hangs.
+func TestAFutureLogWaitsUntilTheLastOneHasLostItsName(t *testing.T) {
+	for name, end := range map[string]func(*Manager){
+		"swap":     func(m *Manager) { m.Swap(testPartition, ignoreError) },
+		"deletion": func(m *Manager) { m.DeleteFuture(testPartition, ignoreError) },
+	} {
+		n := newTwoDirs(t)
+		n.mustOpen()
+		n.append(n.create(n.dirs[0], testPartition, 1), batch(0, 0, 1, 10, 1), 0)
+		n.copied(n.dirs[1])
+		n.disks[1].Freeze()
+		var next *Log
+		end(n.m)
+		n.m.CreateFuture(n.dirs[0], testPartition, 0, func(l *Log, _ error) { next = l })
+		n.wait(time.Second)
+		isFuture := func(file string) bool { return strings.Contains(file, futureSuffix) }
+		if slices.ContainsFunc(n.disks[0].Names(), isFuture) {
+			t.Errorf("%s: the partition has two future logs", name)
+		}
+		n.disks[1].Thaw()
+		if n.wait(time.Second); next == nil {
+			t.Errorf("%s: the next future log is never made", name)
+		}
+	}
+}

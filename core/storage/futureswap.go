@@ -27,7 +27,7 @@ func (m *Manager) Swap(p event.Partition, done func(error)) *Log {
 	invariant.Check(CanSwap(old, l),
 		"%s: swap of a log that ends at %d, %d, with one that ends at %d, %d",
 		p, old.written, old.next, l.written, l.next)
-	m.futures.Delete(l)
+	done = m.releaseFuture(l, done)
 	m.logs.ReplaceOrInsert(l)
 	m.keepInCheckpoints(old.home, p, old.saved())
 	old.home.unclosed++

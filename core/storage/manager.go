@@ -232,13 +232,16 @@ func (m *Manager) afterEarlierLog(d *LogDir, p event.Partition, f func()) {
 		}
 		f()
 	}
-	m.afterDelete(deletion{p, nil}, func() { m.afterDelete(deletion{p, d}, afterRival) })
+	m.afterDelete(deletion{partition: p}, func() {
+		m.afterDelete(deletion{partition: p, rivalIn: d}, afterRival)
+	})
 }
 
 // deletion names a log that is being deleted or set aside, and may still have its partition's name.
 type deletion struct {
 	partition event.Partition
 	rivalIn   *LogDir // nil: it is the partition's own log
+	isFuture  bool    // the future log loses its name, by a deletion or a swap
 }
 
 // afterDelete runs f when that deletion is not under way.
@@ -274,7 +277,7 @@ func (m *Manager) dismiss(p event.Partition, end func(l *Log, done func(error)),
 	}
 	m.logs.Delete(l)
 	delete(m.interrupted, p)
-	m.deleting[deletion{p, nil}] = nil
+	m.deleting[deletion{partition: p}] = nil
 	end(l, func(err error) {
 		if err != nil {
 			l.home.lost[p] = l.topicID
@@ -283,7 +286,7 @@ func (m *Manager) dismiss(p event.Partition, end func(l *Log, done func(error)),
 			err = nil
 		}
 		m.promoteRival(p)
-		m.endDelete(deletion{p, nil}, func() { done(err) })
+		m.endDelete(deletion{partition: p}, func() { done(err) })
 	})
 }
 
@@ -307,7 +310,7 @@ func (m *Manager) DismissRivals(p event.Partition, isDeleted func(*Log) bool) {
 		return l.partition == p
 	})
 	for _, l := range gone {
-		x := deletion{p, l.home}
+		x := deletion{partition: p, rivalIn: l.home}
 		m.deleting[x] = nil
 		end := func(error) { m.endDelete(x, func() {}) }
 		if isDeleted(l) {

@@ -142,7 +142,7 @@ func (m *Manager) giveUp(l *Log) {
 	l.home.unclosed++
 	l.home.givenUp = append(l.home.givenUp, l.partition)
 	l.recent.releaseAll()
-	x := deletion{l.partition, nil}
+	x := deletion{partition: l.partition}
 	m.deleting[x] = nil
 	l.relinker.rescue(func(err error) {
 		if err != nil {
@@ -159,6 +159,6 @@ func (m *Manager) awaitRescues(done func()) {
 		all = append(all, d.givenUp...)
 	}
 	sequence(len(all), func(i int, next func(error)) {
-		m.afterDelete(deletion{all[i], nil}, func() { next(nil) })
+		m.afterDelete(deletion{partition: all[i]}, func() { next(nil) })
 	}, func(error) { done() })
 }
