@@ -98,6 +98,18 @@ func TestChangesOfVotersFire(t *testing.T) {
 	}
 }
 
+func TestVotersOfAReplacedSnapshotMustBeThoseOfTheLog(t *testing.T) {
+	for _, voters := range []string{"1,2,3", "1,2"} {
+		f := changingQuorum(t)
+		f.emit(2, event.Event{Kind: event.LogStartMoved, Partition: meta, Offset: 2})
+		if f.counts(2, 0, voters); voters == "1,2,3" {
+			f.silent()
+		} else {
+			f.fires("I10", "P4", "node 2 uses the voters [1 2] of 0, but its log has [1 2 3] at -1")
+		}
+	}
+}
+
 func TestVotersOfASnapshotAreSilent(t *testing.T) {
 	f := changingQuorum(t)
 	f.disks[3]["__cluster_metadata-0/00000000000000000008-0000000001.checkpoint"] = []byte{1}

@@ -29,7 +29,12 @@ func (c *Checker) checkReportedVoters(r *logmodel.Replica, e *event.Event) {
 		return
 	}
 	check = c.ledger.Compare(judge.I10)
-	if last := v.Last(); last != nil && !c.hasSnapshot(r.Node.ID, e.Offset+1) {
+	last := v.Last()
+	if last == nil || c.hasSnapshot(r.Node.ID, e.Offset+1) {
+		return
+	}
+	// A node keeps the offset of the snapshot that it has loaded, even if a later one replaces it.
+	if e.Offset < last.Offset || e.Offset >= r.LogStart || !slices.Equal(last.IDs, ids) {
 		check.Fail("P4", c.Did(r.Node.ID, "reported its voters"),
 			"node %d uses the voters %v of %d, but its log has %v at %d", r.Node.ID, ids, e.Offset,
 			last.IDs, last.Offset)
