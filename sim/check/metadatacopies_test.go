@@ -7,6 +7,7 @@ import (
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/checkers/quorum"
 )
 
 // disaster is a quorum whose voters 1 and 2 hold two committed records. Voter 3 holds the first.
@@ -75,6 +76,14 @@ func (d *disaster) recoverOn(node, source int32, keepsCopy bool, features ...str
 	d.m.Recovered(node, d.now)
 }
 
+// evictWhilePlanning takes the second record from node 2 while recover makes its plan. end is where
+// the command reports that the copy ends.
+func (d *disaster) evictWhilePlanning(end int64) {
+	quorum.Planning(d.m, d.now)
+	d.disks[2][metadataSegment] = feature(0, "a")
+	quorum.Planned(d.m, quorum.ReportedCopy{Node: 2, End: end})
+}
+
 func (d *disaster) end() {
 	found := d.s.found
 	d.s.found = append(found, d.m.AtEnd(d.now)...)
@@ -105,6 +114,10 @@ func TestDestroyedMetadataFires(t *testing.T) {
 				d.disks[2][metadataSegment] = feature(0, "a")
 				d.recoverOn(2, 2, true, "a")
 			}},
+		{"recover drops a record that it read before an eviction", "without feature b=1",
+			func(d *disaster) { d.evictWhilePlanning(2); d.recoverOn(3, 2, true, "a") }},
+		{"recover takes a log that an eviction shortened", "which lacks the committed record",
+			func(d *disaster) { d.evictWhilePlanning(1); d.recoverOn(3, 2, true, "a") }},
 		{"recover keeps no copy", "node 3 held the committed record __cluster_metadata-0@0, and has neither",
 			func(d *disaster) { d.recoverOn(3, 2, false, "a", "b") }},
 	} {
@@ -115,6 +128,14 @@ func TestDestroyedMetadataFires(t *testing.T) {
 			d.fires("I22", "P12", c.words)
 		})
 	}
+}
+
+func TestRecoverMayChooseACopyThatShrinksAfterItWasRead(t *testing.T) {
+	d := newDisaster(t)
+	d.evictWhilePlanning(2)
+	d.recoverOn(3, 2, true, "a", "b")
+	d.end()
+	d.silent()
 }
 
 func TestMetadataThatNoDiskHeldMayBeLost(t *testing.T) {

@@ -29,6 +29,7 @@ type recovery struct {
 
 // planWitness is a Witness that checks the reports of `lockstepd recover`.
 type planWitness interface {
+	RecoveryBegins()
 	RecoveryPlanned(node int32, plan *core.RecoveryPlan)
 }
 
@@ -42,8 +43,12 @@ func (r *recovery) run() {
 	from := slices.DeleteFunc(slices.Clone(r.cluster.Present()), func(n *cluster.Node) bool {
 		return r.hasCompared && slices.Contains(r.ignored, n)
 	})
+	w, isWatched := r.witness.(planWitness)
+	if isWatched {
+		w.RecoveryBegins()
+	}
 	r.node.PlanRecovery(r.voters, from, func(plan *core.RecoveryPlan, err error) {
-		if w, ok := r.witness.(planWitness); ok && err == nil {
+		if isWatched && err == nil {
 			w.RecoveryPlanned(r.node.ID, plan)
 		}
 		if len(r.ignored) > 0 && !r.hasCompared {

@@ -40,8 +40,18 @@ func (j *monitor) MajorityLost(newCluster bool) {
 	}
 }
 
+// RecoveryBegins says that `lockstepd recover` is about to read the disks.
+func (j *monitor) RecoveryBegins() {
+	if j.state != nil {
+		quorum.Planning(j.copies, j.run.world.Now())
+	}
+}
+
 // RecoveryPlanned says what `lockstepd recover` has reported on a node.
 func (j *monitor) RecoveryPlanned(node int32, plan *core.RecoveryPlan) {
+	if j.state == nil {
+		return
+	}
 	reported := make([]quorum.ReportedCopy, len(plan.Survivors))
 	for i, s := range plan.Survivors {
 		reported[i] = quorum.ReportedCopy{Node: s.NodeID, End: s.End.EndOffset}
@@ -49,8 +59,9 @@ func (j *monitor) RecoveryPlanned(node int32, plan *core.RecoveryPlan) {
 	for _, loss := range plan.Losses {
 		reported[loss.Survivor].Lost = loss.Items
 	}
+	quorum.Planned(j.copies, reported[plan.Source])
 	for i, s := range plan.Survivors {
-		if j.state != nil && s.Addr == "" && i != plan.Source {
+		if s.Addr == "" && i != plan.Source {
 			j.copies.Reported(node, reported[plan.Source], reported[i], j.run.world.Now())
 		}
 	}

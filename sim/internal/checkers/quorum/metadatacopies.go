@@ -37,7 +37,8 @@ type MetadataCopies struct {
 	newCluster bool              // the operator formatted that majority as a new cluster
 	forked     bool
 
-	recovery *quorumRecovery // under way; nil: none
+	recovery *quorumRecovery           // under way; nil: none
+	read     map[int32]*quorumRecovery // by node, when the latest `lockstepd recover` began
 }
 
 // NewMetadataCopies starts the checker. files returns the contents of all files on the disk that

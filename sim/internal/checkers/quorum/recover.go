@@ -8,13 +8,29 @@ import (
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
 
-// quorumRecovery is what the disks held before `lockstepd recover` first wrote to one of them.
+// quorumRecovery is a copy of the metadata log as `lockstepd recover` read it, before the command
+// first wrote to a disk.
 type quorumRecovery struct {
-	source      heldMetadata // the copy that the command chose
+	source      heldMetadata // the committed part of that copy
 	definitions []string     // in that copy
+	err         error        // why that copy cannot be replayed
 
 	from            int32 // the node with that copy
 	synced, written int64 // where the copy ended on the disk, and in the page cache
+}
+
+// recoveryFrom reads a node's copy as the command would read it now.
+func (c *Checker) recoveryFrom(node int32) *quorumRecovery {
+	img, err := c.imageOnDisk(node)
+	q := &quorumRecovery{
+		source: c.metadataOnDisk(node, c.Inspector.File), err: err, from: node,
+		synced:  c.metadataEndOnDisk(node, c.Inspector.Durable),
+		written: c.metadataEndOnDisk(node, c.Inspector.File),
+	}
+	if err == nil {
+		q.definitions = definitions(img)
+	}
+	return q
 }
 
 // hasLostUnsynced reports whether the chosen copy has lost records since, but only ones that were
@@ -22,6 +38,30 @@ type quorumRecovery struct {
 func (q *quorumRecovery) hasLostUnsynced(c *Checker) bool {
 	end := c.metadataEndOnDisk(q.from, c.Inspector.File)
 	return q.synced <= end && end < q.written
+}
+
+// Planning says that `lockstepd recover` is about to read the disks. The checker reads them too,
+// because a disk may change while the command waits for the other controllers:
+//
+//  1. A voter appends the deletion of a topic, and its fsync fails.
+//  2. The command reads the deletion from the page cache.
+//  3. The page cache evicts the deletion, so the disk shows the topic again.
+//  4. The command writes what it has read, which rightly lacks the topic.
+//
+// Planning and Planned are functions, because package check exports the methods of MetadataCopies.
+func Planning(m *MetadataCopies, now scheduler.Instant) {
+	m.checker.Now, m.read = now, map[int32]*quorumRecovery{}
+	for _, id := range m.checker.Inspector.Nodes() {
+		m.read[id] = m.checker.recoveryFrom(id)
+	}
+}
+
+// Planned says which copy the command has chosen. If the command reports another end than Planning
+// found, the disk may have changed before the command read it. Recovering then reads it again.
+func Planned(m *MetadataCopies, chosen ReportedCopy) {
+	if q := m.read[chosen.Node]; q != nil && q.written != chosen.End {
+		delete(m.read, chosen.Node)
+	}
 }
 
 // Recovering says that `lockstepd recover` is about to write to a stopped node, and has chosen the
@@ -33,22 +73,21 @@ func (m *MetadataCopies) Recovering(node, source int32, lastEpoch int32, now sch
 	}
 	c := m.checker
 	c.Now = now
-	img, err := c.imageOnDisk(source)
-	if check := c.ledger.Compare(judge.I22); err != nil {
+	chosen := m.read[source]
+	if chosen == nil {
+		chosen = c.recoveryFrom(source)
+	}
+	if check := c.ledger.Compare(judge.I22); chosen.err != nil {
 		check.Fail("P12", c.Did(node, "ran recover"),
 			"recover on node %d chose the metadata of node %d, which cannot be replayed: %v",
-			node, source, err)
+			node, source, chosen.err)
 		return
 	}
-	m.recovery = &quorumRecovery{
-		definitions: definitions(img), from: source,
-		synced:  c.metadataEndOnDisk(source, c.Inspector.Durable),
-		written: c.metadataEndOnDisk(source, c.Inspector.File),
-	}
+	m.recovery = chosen
 	if m.forked {
 		return
 	}
-	m.recovery.source, m.held = c.metadataOnDisk(source, c.Inspector.File), nil
+	m.held = nil
 	for _, h := range m.readDisks() {
 		check := c.ledger.Compare(judge.I22)
 		switch isLeftOut := h.end > m.recovery.source.end; {
