@@ -55,6 +55,14 @@ func (p *ProducerState) LastSequence() int32 {
 	return p.batches[p.count-1].LastSequence
 }
 
+// lastOffset is the last batch's, or -1.
+func (p *ProducerState) lastOffset() int64 {
+	if p.count == 0 {
+		return -1
+	}
+	return p.batches[p.count-1].LastOffset
+}
+
 func (p *ProducerState) setEpoch(epoch int16) {
 	if p.Epoch != epoch {
 		p.Epoch, p.count = epoch, 0

@@ -50,8 +50,9 @@ func (l *Log) StartWithBatch(base int64, done func(error)) {
 }
 
 // ProducerSnapshotAt derives the producers from the batches that end at or below a committed
-// offset. The snapshot is nil if those batches are remote or corrupt. The error is ErrTruncated
-// while the log is truncated or moved, or loses a segment. done runs in a later turn.
+// offset. The log's memory stands in for the batches that are corrupt or gone. The snapshot is nil
+// if the batches are remote. The error is ErrTruncated while the log is truncated or moved, loses a
+// segment, or rebuilds its producers. done runs in a later turn.
 func (l *Log) ProducerSnapshotAt(offset int64, done func(snapshot []byte, err error)) {
 	j, p := newJob(l, nil, steadyLog), producers{states: map[int64]*ProducerState{}}
 	if err := j.checkForCaller(nil); err != nil || offset < l.segments.first().base {
@@ -81,15 +82,47 @@ func (l *Log) ProducerSnapshotAt(offset int64, done func(snapshot []byte, err er
 	}
 	steps(func(err error) {
 		// The snapshot that stands for a deleted segment may be behind this task in the queue.
-		if err = j.checkForCaller(err); err == nil && l.segments.first().base != first {
+		err = j.checkForCaller(err)
+		if err == nil && (l.segments.first().base != first || l.rebuilder.isRunning) {
 			err = ErrTruncated
 		}
-		if err != nil || !p.replayed.isComplete() {
+		if err != nil {
 			done(nil, err)
 			return
 		}
+		p.fillFrom(&l.producers, offset)
 		done(marshalSnapshot(p.sorted()), nil)
 	},
 		l.pipeline.await, // a snapshot may be on its way to the disk
 		func(next func(error)) { l.upkeep.queue("producer snapshot", task, next) })
+}
+
+// fillFrom corrects the states of a replay up to an offset with the log's live states, which have
+// seen the batches that the replay has missed. It does not update s.txns.
+//
+// Counter-example without it: 1. A batch below the log start is corrupt, so no repair brings it
+// back. 2. A new replica gets no state of its producer. 3. That replica leads, and appends a retry.
+//
+// The live states lack a batch that five later ones have displaced, and a transaction whose marker
+// is committed. The new replica fetches those batches and that marker before it may lead.
+func (s *producers) fillFrom(live *producers, offset int64) {
+	for _, p := range s.states { // order: independent updates
+		if !s.replayed.isComplete() && p.lastOffset() < s.replayed.skippedTo {
+			p.TxnFirstOffset = -1 // the replay may have skipped its marker
+		}
+	}
+	exactFrom := live.replayed.skippedTo
+	for _, k := range knownBelow(live.sorted(), exactFrom, offset) {
+		if p := s.get(k.ProducerID); p.Epoch <= k.Epoch && p.lastOffset() < k.lastOffset() {
+			k.TxnFirstOffset = p.TxnFirstOffset
+			k.LastTimestamp = max(k.LastTimestamp, p.LastTimestamp)
+			s.states[k.ProducerID] = &k
+		}
+	}
+	for _, t := range live.txns {
+		p := s.get(t.producerID)
+		if exactFrom <= t.first && t.first <= p.lastOffset() && (t.last < 0 || t.last >= offset) {
+			p.TxnFirstOffset = t.first
+		}
+	}
 }

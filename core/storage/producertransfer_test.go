@@ -1,8 +1,11 @@
 package storage
 
 import (
+	"fmt"
 	"reflect"
 	"testing"
+
+	"github.com/lockstep/lockstep/core/record"
 )
 
 func TestLogThatStartsLateKeepsTheLeadersProducersThroughARestart(t *testing.T) {
@@ -40,5 +43,55 @@ func TestLogIgnoresProducersThatDoNotFitIt(t *testing.T) {
 		if l.AdoptProducers(snapshot); len(l.Producers()) > 0 {
 			t.Errorf("the log took %x", snapshot)
 		}
+	}
+}
+
+// Each batch below the log start is corrupt in turn. A repair leaves a gap in its place.
+func TestCorruptBatchBelowTheLogStartCostsANewReplicaNoProducer(t *testing.T) {
+	const start = 6
+	for i := range 2 * start {
+		corrupt, isRepaired := i/2, i%2 == 1
+		t.Run(fmt.Sprintf("offset %d, repaired %t", corrupt, isRepaired), func(t *testing.T) {
+			r := &rotting{node: newNode(t, 1)}
+			r.l = r.smallLog(r.smallManager())
+			of := func(id int64, sequence int32, isTransactional bool) record.Batch {
+				return producerOf(r.node, id, sequence, isTransactional, put("a", "1"))
+			}
+			for _, b := range []record.Batch{
+				of(7, 0, false), of(8, 0, true), of(9, 0, true), marker(9, 0, true),
+				of(7, 1, false), of(10, 0, false),
+			} {
+				r.append(r.l, b, 0)
+			}
+			want := r.l.Producers()
+			r.append(r.l, of(7, 2, false), 0)
+			r.append(r.l, of(8, 1, true), 0)
+			r.append(r.l, of(9, 1, true), 0)
+			r.l.SetHighWatermark(r.l.LogEndOffset())
+			r.settle(r.l)
+			r.good = r.content(r.l)
+			r.flip(corrupt, 65, 1)
+			r.l.AdvanceLogStart(start)
+			if isRepaired {
+				r.inspectAll()
+				if err := r.repair(r.good[start:]); err != nil {
+					t.Fatal(err)
+				}
+			}
+			var snapshot []byte
+			r.must("snapshot", func(done func(error)) {
+				r.l.ProducerSnapshotAt(start, func(b []byte, err error) { snapshot = b; done(err) })
+			})
+			got, err := parseSnapshot(snapshot)
+			if err != nil || len(got) != len(want) {
+				t.Fatalf("got %+v and %v, want %+v", got, err, want)
+			}
+			for i, w := range want {
+				g := got[i]
+				if g.LastSequence() != w.LastSequence() || g.TxnFirstOffset != w.TxnFirstOffset {
+					t.Errorf("got %+v, want %+v", g, w)
+				}
+			}
+		})
 	}
 }
