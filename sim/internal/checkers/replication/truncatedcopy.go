@@ -33,7 +33,15 @@ func (c *Checker) checkTruncatedCopy(r *logmodel.Replica, e *event.Event) {
 			"and log.truncated.max.bytes is %d", r.Node.ID, size, r.Partition.ID, limit)
 		return
 	}
-	for i := r.SlotAt(max(offset, r.Local())); i < len(r.Slots) && r.At(i).Next <= r.Written; i++ {
+	first := r.SlotAt(max(offset, r.Local()))
+	// The copy may have begun earlier, if the leader's log start has moved meanwhile. It ends at
+	// the first batch that does not fit.
+	for i := r.FirstLocal(); i < first && limit >= 0; i++ {
+		if b := r.At(i); b.GivenUp && !copied[batchName{b.Base, b.Epoch}] && size+int64(b.Size) > limit {
+			return
+		}
+	}
+	for i := first; i < len(r.Slots) && r.At(i).Next <= r.Written; i++ {
 		b := r.At(i)
 		if b.Next > r.Trusted && !b.GivenUp {
 			return
