@@ -209,6 +209,7 @@ func (c *Chaos) useNew(s *Strike, p event.Partition, i int, done func()) {
 		s.did = happened
 		// A controller that resigns may not have told the leader that the topic is committed.
 		isUndisturbed := !s.Ended && c.wasCalm(s, began) && c.controllerEpoch() == epoch
+		isUndisturbed = isUndisturbed && !c.needsSnapshot(n)
 		if err != nil && isUndisturbed && isSame(reg, c.cluster.Registration(p)) {
 			compared.Fail("P9", "it was sent at "+check.Seconds(began),
 				"leader %d returned %v for the first %s to %s, which was just created",
@@ -216,6 +217,13 @@ func (c *Chaos) useNew(s *Strike, p event.Partition, i int, done func()) {
 		}
 		done()
 	})
+}
+
+// needsSnapshot reports whether the active controller's log no longer has a node's next metadata.
+// A run's tiny chunks and pauses can make that snapshot take longer than a broker holds a request.
+func (c *Chaos) needsSnapshot(n *cluster.Node) bool {
+	start := c.cluster.Controller().Broker.Raft().Log().LogStartOffset()
+	return n.IsServing() && n.Broker.Image().Offset() < start
 }
 
 // controllerEpoch is the epoch of the active controller. There must be one.
