@@ -196,6 +196,21 @@ func TestARackExplainsTheLinksOfItsBrokers(t *testing.T) {
 	m.expectCutOff(1, 4)
 }
 
+func TestABrokerThatHasRecoveredIsNotCutOffAgainWithItsRack(t *testing.T) {
+	m := newMesh(t, "x", "y", "z", "x")
+	m.cutFromController(1, 4)
+	m.pass(settled)
+	m.expectCutOff(1, 4)
+	clear(m.stalled)
+	m.pass(2 * time.Second)
+	m.cutFromController(1)
+	m.pass(settled)
+	m.expectCutOff(1)
+	if n := m.count(event.NodeCutOff); n != 3 {
+		t.Errorf("the controller has called a broker cut off %d times, want 3", n)
+	}
+}
+
 func TestLinksWithoutACommonCauseMoveNothing(t *testing.T) {
 	m := newMesh(t, "w", "x", "y", "z")
 	m.cut(1, 2)

@@ -42,6 +42,11 @@ type linkReview struct {
 	pause    backoff
 }
 
+// hasRecovered reports whether none of a broker's links was stalled at the last review.
+func (x *linkReview) hasRecovered(id int32) bool {
+	return !slices.ContainsFunc(x.links, func(l stalledLink) bool { return l.has(id) })
+}
+
 // settleTime is for how long a link is reported before the controller acts. Meanwhile the other
 // links of the same failure are reported, and a link that has just healed recovers.
 func (c *Controller) settleTime() time.Duration {
@@ -85,9 +90,7 @@ func (c *Controller) reviewLinksSoon() {
 func (c *Controller) reviewLinks() {
 	x := &c.halfAlive.review
 	x.links = c.stalledLinks()
-	x.cutOff = slices.DeleteFunc(x.cutOff, func(id int32) bool {
-		return !slices.ContainsFunc(x.links, func(l stalledLink) bool { return l.has(id) })
-	})
+	x.cutOff = slices.DeleteFunc(x.cutOff, x.hasRecovered)
 	if len(x.links) == 0 {
 		return
 	}
@@ -183,6 +186,7 @@ func (c *Controller) decideCutOff(one stalledLink) {
 			one.To), "no single node or rack explains all recent stalled links")
 		return
 	}
+	cause = slices.DeleteFunc(cause, x.hasRecovered) // only the earlier evidence names those
 	for _, id := range cause {
 		if !c.isCutOff(id) {
 			c.env.Event.Emit(cutOffEvent(id, x.links, "its partitions move where they can"))
