@@ -197,17 +197,25 @@ func TestARackExplainsTheLinksOfItsBrokers(t *testing.T) {
 }
 
 func TestABrokerThatHasRecoveredIsNotCutOffAgainWithItsRack(t *testing.T) {
-	m := newMesh(t, "x", "y", "z", "x")
-	m.cutFromController(1, 4)
-	m.pass(settled)
-	m.expectCutOff(1, 4)
-	clear(m.stalled)
-	m.pass(2 * time.Second)
-	m.cutFromController(1)
-	m.pass(settled)
-	m.expectCutOff(1)
-	if n := m.count(event.NodeCutOff); n != 3 {
-		t.Errorf("the controller has called a broker cut off %d times, want 3", n)
+	for _, id := range []int32{4, self} { // the second is on the controller's node
+		m := newMesh(t, "x", "y", "z")
+		req := registration(id, 0)
+		req.Rack = new("x")
+		m.register(req)
+		m.alive = append(m.alive, id)
+		m.pass(time.Second)
+		m.cutFromController(1)
+		m.cut(id, 2)
+		m.pass(settled)
+		m.expectCutOff(1, id)
+		clear(m.stalled)
+		m.pass(2 * time.Second)
+		m.cutFromController(1)
+		m.pass(settled)
+		m.expectCutOff(1)
+		if n := m.count(event.NodeCutOff); n != 3 {
+			t.Errorf("broker %d: the controller has called a broker cut off %d times, want 3", id, n)
+		}
 	}
 }
 

@@ -42,9 +42,12 @@ type linkReview struct {
 	pause    backoff
 }
 
-// hasRecovered reports whether none of a broker's links was stalled at the last review.
+// hasRecovered reports whether none of a broker's links was stalled at the last review. The
+// controller's end of a link does not count.
 func (x *linkReview) hasRecovered(id int32) bool {
-	return !slices.ContainsFunc(x.links, func(l stalledLink) bool { return l.has(id) })
+	return !slices.ContainsFunc(x.links, func(l stalledLink) bool {
+		return l.from == id || !l.IsController && l.To == id
+	})
 }
 
 // settleTime is for how long a link is reported before the controller acts. Meanwhile the other
