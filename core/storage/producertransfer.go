@@ -82,8 +82,7 @@ func (l *Log) ProducerSnapshotAt(offset int64, done func(snapshot []byte, err er
 	}
 	steps(func(err error) {
 		// The snapshot that stands for a deleted segment may be behind this task in the queue.
-		err = j.checkForCaller(err)
-		if err == nil && (l.segments.first().base != first || l.rebuilder.isRunning) {
+		if err = j.checkForCaller(err); err == nil && l.segments.first().base != first {
 			err = ErrTruncated
 		}
 		if err != nil {
@@ -104,7 +103,8 @@ func (l *Log) ProducerSnapshotAt(offset int64, done func(snapshot []byte, err er
 // back. 2. A new replica gets no state of its producer. 3. That replica leads, and appends a retry.
 //
 // The live states lack a batch that five later ones have displaced, and a transaction whose marker
-// is committed. The new replica fetches those batches and that marker before it may lead.
+// is committed. The new replica fetches the five and that marker before it may lead. The result
+// lacks an epoch that only a missed marker has bumped, because the states have no marker's offset.
 func (s *producers) fillFrom(live *producers, offset int64) {
 	for _, p := range s.states { // order: independent updates
 		if !s.replayed.isComplete() && p.lastOffset() < s.replayed.skippedTo {
