@@ -58,8 +58,8 @@ type foundFuture struct {
 //
 // A copy that was not finished is begun anew: what was copied may have been compacted in the log since.
 func (m *Manager) settleFutures(done func(error)) {
-	found := m.foundFutures
-	m.foundFutures = nil
+	found := m.swappedFirst()
+	m.foundFutures, m.foundDeleted = nil, nil
 	isShort := m.AnyOffline() || slices.ContainsFunc(m.dirs, func(d *LogDir) bool { return d.IsShort })
 	sequence(len(found), func(i int, next func(error)) {
 		f := found[i]
@@ -78,6 +78,25 @@ func (m *Manager) settleFutures(done func(error)) {
 			f.dir.Disk().Remove(f.name, settled)
 		}
 	}, done)
+}
+
+// swappedFirst returns the future logs that were found. Those come first whose unique id a swap has
+// given to the old log: a directory that was missing may be back with an unfinished one.
+func (m *Manager) swappedFirst() []foundFuture {
+	var swapped, others []foundFuture
+	for _, f := range m.foundFutures {
+		if slices.Contains(m.foundDeleted, asideName(f.name)) {
+			swapped = append(swapped, f)
+		} else {
+			others = append(others, f)
+		}
+	}
+	return append(swapped, others...)
+}
+
+// asideName is the name that the swap of a future log gives to the old log's directory.
+func asideName(future string) string {
+	return strings.TrimSuffix(future, futureSuffix) + deleteSuffix
 }
 
 // TakeInterrupted is to where a partition's log was being copied when the broker stopped; nil if it was not, or if that was asked before.
@@ -160,7 +179,7 @@ func (m *Manager) CreateFuture(d *LogDir, p event.Partition, start int64, done f
 }
 
 // releaseFuture forgets a future log that is about to lose its name. The caller calls the result
-// in the place of done, when that is durable.
+// in the place of done, when that is durable or a directory has failed.
 func (m *Manager) releaseFuture(l *Log, done func(error)) func(error) {
 	x := deletion{partition: l.partition, isFuture: true}
 	_, isBusy := m.deleting[x]

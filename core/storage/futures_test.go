@@ -437,3 +437,17 @@ func TestAFutureLogWaitsUntilTheLastOneHasLostItsName(t *testing.T) {
 		}
 	}
 }
+
+func TestAStartPromotesTheFutureLogWhoseSwapHasBegun(t *testing.T) {
+	n := newTwoDirs(t)
+	n.mustOpen()
+	l := n.create(n.dirs[0], testPartition, 1)
+	n.append(l, batch(0, 0, 1, 10, 1), 0)
+	aside, old := asideName(n.copied(n.dirs[1]).dir), n.dirs[0].Disk()
+	n.must("rename", func(done func(error)) { old.Rename(l.dir, aside, done) })
+	n.must("mkdir", func(done func(error)) { old.Mkdir(futureName(testPartition, [16]byte{}), done) })
+	n.mustOpen()
+	if l := n.m.Get(testPartition); l.home != n.dirs[1] || l.LogEndOffset() != 1 {
+		t.Errorf("the log is in %s, and ends at %d", l.home.Path, l.LogEndOffset())
+	}
+}

@@ -3,7 +3,6 @@ package storage
 import (
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/invariant"
@@ -58,7 +57,7 @@ func (s *futureSwap) takeOver() {
 	old.closed = true
 	old.generation++
 	old.syncer.stopTimers()
-	s.aside = strings.TrimSuffix(l.dir, futureSuffix) + deleteSuffix
+	s.aside = asideName(l.dir)
 	s.end, s.snapshot = l.next, l.snapshots.take()
 }
 
