@@ -36,8 +36,12 @@ func (c *Checker) checkTruncatedCopy(r *logmodel.Replica, e *event.Event) {
 	first := r.SlotAt(max(offset, r.Local()))
 	// The copy may have begun earlier, if the leader's log start has moved meanwhile. It ends at
 	// the first batch that does not fit.
-	for i := r.FirstLocal(); i < first && limit >= 0; i++ {
-		if b := r.At(i); b.GivenUp && !copied[batchName{b.Base, b.Epoch}] && size+int64(b.Size) > limit {
+	for i := first - 1; i >= r.FirstLocal() && limit >= 0; i-- {
+		b := r.At(i)
+		if copied[batchName{b.Base, b.Epoch}] {
+			break
+		}
+		if b.GivenUp && size+int64(b.Size) > limit {
 			return
 		}
 	}
