@@ -34,29 +34,17 @@ func (c *Checker) checkTruncatedCopy(r *logmodel.Replica, e *event.Event) {
 		return
 	}
 	first := r.SlotAt(max(offset, r.Local()))
-	// The copy may have begun earlier, if the leader's log start has moved meanwhile. It ends at
-	// the first batch that does not fit.
-	for i := first - 1; i >= r.FirstLocal() && limit >= 0; i-- {
-		b := r.At(i)
-		if copied[batchName{b.Base, b.Epoch}] {
-			break
-		}
-		if b.GivenUp && size+int64(b.Size) > limit {
-			return
-		}
-	}
 	for i := first; i < len(r.Slots) && r.At(i).Next <= r.Written; i++ {
 		b := r.At(i)
 		if b.Next > r.Trusted && !b.GivenUp {
 			return
 		}
-		if b.Gone && limit >= 0 && size+int64(b.Size) > limit {
-			return // the copy may have ended at this batch before the cleaner removed it
-		}
 		if b.Gone || copied[batchName{b.Base, b.Epoch}] {
 			continue
 		}
-		if check := c.ledger.Compare(judge.I21); limit < 0 || size+int64(b.Size) <= limit {
+		// A copy ends at the first batch that does not fit. Retention or the cleaner may have
+		// removed that batch meanwhile. The log's unit tests check where exactly a copy ends.
+		if check := c.ledger.Compare(judge.I21); limit < 0 || size+largestBatch(r, i) <= limit {
 			check.Fail("P12", cause,
 				"broker %d truncated record %s, which was committed, and has no copy; its high "+
 					"watermark was %d",
@@ -64,6 +52,14 @@ func (c *Checker) checkTruncatedCopy(r *logmodel.Replica, e *event.Event) {
 		}
 		return
 	}
+}
+
+// largestBatch returns the size of the largest batch that a replica has had up to a slot.
+func largestBatch(r *logmodel.Replica, last int) (size int64) {
+	for i := range last + 1 {
+		size = max(size, int64(r.At(i).Size))
+	}
+	return size
 }
 
 // batchName identifies a batch within a partition.
