@@ -49,11 +49,13 @@ func TestLogIgnoresProducersThatDoNotFitIt(t *testing.T) {
 // Each batch below the log start is corrupt in turn. A repair leaves a gap in its place.
 func TestCorruptBatchBelowTheLogStartCostsANewReplicaNoProducer(t *testing.T) {
 	const start = 6
-	for i := range 2 * start {
-		corrupt, isRepaired := i/2, i%2 == 1
-		t.Run(fmt.Sprintf("offset %d, repaired %t", corrupt, isRepaired), func(t *testing.T) {
+	for i := range 4 * start {
+		corrupt, isRepaired, isCompact := i/4, i&1 != 0, i&2 != 0
+		name := fmt.Sprintf("offset %d, repaired %t, compact %t", corrupt, isRepaired, isCompact)
+		t.Run(name, func(t *testing.T) {
 			r := &rotting{node: newNode(t, 1)}
 			r.l = r.smallLog(r.smallManager())
+			r.l.config.Compact = isCompact
 			of := func(id int64, sequence int32, isTransactional bool) record.Batch {
 				return producerOf(r.node, id, sequence, isTransactional, put("a", "1"))
 			}

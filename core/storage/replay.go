@@ -40,7 +40,7 @@ func (l *Log) AcceptIncompleteProducers(isAccepted bool) { l.incomplete.isAccept
 
 // walkProducers is walk for the replay of p. A repair leaves a gap for corrupt batches below the
 // log start offset. A marker may have been there, so no transaction stays open across such a gap.
-// Compaction makes gaps too, but it keeps the markers that a replay needs.
+// Compaction makes gaps too, but only within transactions whose markers are committed.
 func (u *rebuilder) walkProducers(
 	p *producers, upTo int64, visit func(record.Batch), done func(error),
 ) {
@@ -48,7 +48,7 @@ func (u *rebuilder) walkProducers(
 	r := &p.replayed
 	next := r.from
 	reach := func(offset int64) {
-		if next < min(offset, l.logStart) && r.isComplete() && !l.config.Compact {
+		if next < min(offset, l.logStart) && r.isComplete() {
 			p.forgetOpen()
 		}
 	}
