@@ -29,6 +29,15 @@ type stalledLink struct {
 
 func (l stalledLink) has(id int32) bool { return l.from == id || l.To == id }
 
+// brokers returns the ends of the link that may be cut off, with the reporter first. The
+// controller's end does not count.
+func (l stalledLink) brokers() []int32 {
+	if l.IsController {
+		return []int32{l.from}
+	}
+	return []int32{l.from, l.To}
+}
+
 // linkReview is the state of one controller epoch.
 type linkReview struct {
 	isArmed bool
@@ -42,11 +51,10 @@ type linkReview struct {
 	pause    backoff
 }
 
-// hasRecovered reports whether none of a broker's links was stalled at the last review. The
-// controller's end of a link does not count.
+// hasRecovered reports whether none of a broker's links was stalled at the last review.
 func (x *linkReview) hasRecovered(id int32) bool {
 	return !slices.ContainsFunc(x.links, func(l stalledLink) bool {
-		return l.from == id || !l.IsController && l.To == id
+		return slices.Contains(l.brokers(), id)
 	})
 }
 
@@ -138,7 +146,7 @@ func (c *Controller) isCutOff(id int32) bool {
 // needsDecision reports whether a link has settled, and no broker that is cut off explains it. Both
 // ends must be heard: the silence of a broker has rules of its own.
 func (c *Controller) needsDecision(l stalledLink) bool {
-	isExplained := c.isCutOff(l.from) || !l.IsController && c.isCutOff(l.To)
+	isExplained := slices.ContainsFunc(l.brokers(), c.isCutOff)
 	return !isExplained && c.env.Loop.Now().Sub(l.since) >= c.settleTime() &&
 		c.isHeard(l.from) && c.isHeard(l.To)
 }
@@ -202,10 +210,7 @@ func (c *Controller) decideCutOff(one stalledLink) {
 // causeOf returns the fewest brokers of one rack that explain some links, or nil. A single link has
 // two explanations. The reporter comes first, which has more likely failed if only it complains.
 func (c *Controller) causeOf(links []stalledLink, one stalledLink) []int32 {
-	suspects := []int32{one.from}
-	if !one.IsController {
-		suspects = append(suspects, one.To)
-	}
+	suspects := one.brokers()
 	for _, id := range suspects {
 		if cause := explain(links, func(end int32) bool { return end == id }); cause != nil {
 			return cause
@@ -220,18 +225,15 @@ func (c *Controller) causeOf(links []stalledLink, one stalledLink) []int32 {
 	return nil
 }
 
-// explain returns the suspected brokers at the ends of the links, or nil if a link has none. The
-// controller's end of a link does not count.
+// explain returns the suspected brokers at the ends of the links, or nil if a link has none.
 func explain(links []stalledLink, isSuspected func(id int32) bool) (cause []int32) {
 	for _, l := range links {
-		switch {
-		case isSuspected(l.from):
-			cause = append(cause, l.from)
-		case !l.IsController && isSuspected(l.To):
-			cause = append(cause, l.To)
-		default:
+		ends := l.brokers()
+		at := slices.IndexFunc(ends, isSuspected)
+		if at < 0 {
 			return nil
 		}
+		cause = append(cause, ends[at])
 	}
 	slices.Sort(cause)
 	return slices.Compact(cause)
