@@ -16,9 +16,12 @@ import (
 // At no time, crashes included, do two directories have a log by the partition's own name. Who finds a future log alone was ended
 // between the two renames: it is whole, and durable.
 //
-// A partition has at most one future log on its disks, so the next one waits until the last one has
-// lost its name. Counter-example: 1. A swap from A to B takes the name from the log in A. 2. A move
-// back begins a future log in A. 3. The broker is killed. 4. The start promotes the empty log.
+// The next future log of a partition waits until the last one has lost its name. Counter-example:
+// 1. A swap from A to B takes the name from the log in A. 2. A move back begins a future log in A.
+// 3. The broker is killed. 4. The start promotes the empty log.
+//
+// A start may find two all the same, if a directory was missing or an earlier release has crashed.
+// It then promotes the one whose unique id a swap has given to the old log; see emptiedDir.
 
 const futureSuffix = "-future"
 
@@ -59,7 +62,7 @@ type foundFuture struct {
 // A copy that was not finished is begun anew: what was copied may have been compacted in the log since.
 func (m *Manager) settleFutures(done func(error)) {
 	found := m.swappedFirst()
-	m.foundFutures, m.foundDeleted = nil, nil
+	m.foundFutures = nil
 	isShort := m.AnyOffline() || slices.ContainsFunc(m.dirs, func(d *LogDir) bool { return d.IsShort })
 	sequence(len(found), func(i int, next func(error)) {
 		f := found[i]
@@ -80,12 +83,12 @@ func (m *Manager) settleFutures(done func(error)) {
 	}, done)
 }
 
-// swappedFirst returns the future logs that were found. Those come first whose unique id a swap has
-// given to the old log: a directory that was missing may be back with an unfinished one.
+// swappedFirst returns the future logs that were found. Those come first whose swap has begun.
 func (m *Manager) swappedFirst() []foundFuture {
 	var swapped, others []foundFuture
 	for _, f := range m.foundFutures {
-		if slices.Contains(m.foundDeleted, asideName(f.name)) {
+		isItsAside := func(e emptiedDir) bool { return e.name == asideName(f.name) }
+		if slices.ContainsFunc(m.foundDeleted, isItsAside) {
 			swapped = append(swapped, f)
 		} else {
 			others = append(others, f)

@@ -438,16 +438,26 @@ func TestAFutureLogWaitsUntilTheLastOneHasLostItsName(t *testing.T) {
 	}
 }
 
+// The first start is killed at each step in turn.
 func TestAStartPromotesTheFutureLogWhoseSwapHasBegun(t *testing.T) {
-	n := newTwoDirs(t)
-	n.mustOpen()
-	l := n.create(n.dirs[0], testPartition, 1)
-	n.append(l, batch(0, 0, 1, 10, 1), 0)
-	aside, old := asideName(n.copied(n.dirs[1]).dir), n.dirs[0].Disk()
-	n.must("rename", func(done func(error)) { old.Rename(l.dir, aside, done) })
-	n.must("mkdir", func(done func(error)) { old.Mkdir(futureName(testPartition, [16]byte{}), done) })
-	n.mustOpen()
-	if l := n.m.Get(testPartition); l.home != n.dirs[1] || l.LogEndOffset() != 1 {
-		t.Errorf("the log is in %s, and ends at %d", l.home.Path, l.LogEndOffset())
+	for step, more := 0, true; more; step++ {
+		n := newTwoDirs(t)
+		n.mustOpen()
+		l := n.create(n.dirs[0], testPartition, 1)
+		n.append(l, batch(0, 0, 1, 10, 1), 0)
+		aside, old := asideName(n.copied(n.dirs[1]).dir), n.dirs[0].Disk()
+		unfinished := futureName(testPartition, [16]byte{})
+		n.must("rename", func(done func(error)) { old.Rename(l.dir, aside, done) })
+		n.must("mkdir", func(done func(error)) { old.Mkdir(unfinished, done) })
+		n.loop.Kill()
+		n.begin(func(error) { more = false })
+		n.killAfter(step)
+		n.mustOpen()
+		if l := n.m.Get(testPartition); l.home != n.dirs[1] || l.LogEndOffset() != 1 {
+			t.Fatalf("step %d: the log is in %s, and ends at %d", step, l.home.Path, l.LogEndOffset())
+		}
+		if _, isLeft := n.disks[0].Dir(aside); isLeft {
+			t.Fatalf("step %d: the old log is not removed", step)
+		}
 	}
 }

@@ -189,7 +189,7 @@ func TestGuardStaysAsLongAsTheJournal(t *testing.T) {
 	n := newReplayScene(t)
 	hasGuard := func() bool { _, has := n.disk.Dir(journal.Guard); return has }
 	clear := func(names ...string) {
-		n.must("clear", func(done func(error)) { oneDir(n.env)[0].removeDeleted(names, done) })
+		n.must("clear", func(done func(error)) { (&Manager{}).removeDeleted(oneDir(n.env)[0], names, done) })
 	}
 	if clear(JournalDir+"/", journal.Guard+"/"); !hasGuard() {
 		t.Error("the guard is gone before the replay")

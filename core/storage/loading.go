@@ -48,7 +48,7 @@ func OpenManager(e *env.Env, dirs []*LogDir, cfg func(event.Partition) LogConfig
 			done(nil, err)
 			return
 		}
-		m.settleFutures(func(err error) { m.opened(err, done) })
+		steps(func(err error) { m.opened(err, done) }, m.settleFutures, m.removeEmptied)
 	})
 }
 
@@ -60,7 +60,7 @@ func (m *Manager) load(d *LogDir, done func(error)) {
 		}
 		steps(done,
 			func(next func(error)) { d.readMarks(names, next) },
-			func(next func(error)) { d.removeDeleted(names, next) },
+			func(next func(error)) { m.removeDeleted(d, names, next) },
 			func(next func(error)) { d.replayJournal(names, next) },
 			func(next func(error)) { d.Disk().SyncDir(".", next) },
 			func(next func(error)) { m.openAll(d, names, next) })
@@ -75,11 +75,11 @@ const openedAtOnce = 32
 //
 // Counter-example: a replica moves from A to B. In A its log has become t-0.x-delete, and the process is killed before that is durable. The next
 // one removes t-0.x-delete and gives the copy in B the name t-0. The power goes, and A has a t-0, too.
-func (d *LogDir) removeDeleted(names []string, next func(error)) {
+func (m *Manager) removeDeleted(d *LogDir, names []string, next func(error)) {
 	sequence(len(names), func(i int, next func(error)) {
 		dir, isDir := strings.CutSuffix(names[i], "/")
 		if _, isLog := parseUniqueName(dir, deleteSuffix); isDir && isLog && !isGuarding(dir, names) {
-			d.Disk().Remove(dir, next)
+			m.clearDeleted(d, dir, next)
 			return
 		}
 		next(nil)
@@ -152,7 +152,6 @@ func (m *Manager) openAll(d *LogDir, names []string, done func(error)) {
 				m.foundFutures = append(m.foundFutures, foundFuture{d, dir, p})
 			}
 		case strings.HasSuffix(dir, deleteSuffix):
-			m.foundDeleted = append(m.foundDeleted, dir)
 		case strings.HasSuffix(dir, straySuffix):
 			m.findStray(d, dir, next)
 			return

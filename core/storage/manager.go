@@ -29,7 +29,7 @@ type Manager struct {
 	makingFuture map[event.Partition]bool
 	futuresMade  int
 	foundFutures []foundFuture // at the start
-	foundDeleted []string      // the names of deleted logs' directories, likewise
+	foundDeleted []emptiedDir  // likewise
 	interrupted  map[event.Partition]*LogDir
 
 	config    func(event.Partition) LogConfig
