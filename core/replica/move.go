@@ -75,8 +75,8 @@ func (p *Partition) moveTo(to *storage.LogDir) error {
 	case p.log.LogDir() == to:
 		p.m.assign.submit(p) // the other directory may have been told
 		return nil
-	case p.m.logs.AnyOffline():
-		return kerr.KafkaStorageError // there may be a future log already
+	case p.m.logs.MayHideFuture(p.id):
+		return kerr.KafkaStorageError
 	}
 	v := &move{p: p, to: to, busy: true}
 	p.move = v

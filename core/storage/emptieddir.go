@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"path"
 
 	"github.com/lockstep/lockstep/core/internal/journal"
@@ -17,7 +18,7 @@ type emptiedDir struct {
 // clearDeleted frees the space of a deleted log, which the start may need. It keeps the directory
 // if that may be of a swap.
 func (m *Manager) clearDeleted(d *LogDir, name string, done func(error)) {
-	if len(m.dirs) < 2 || name == journal.Guard {
+	if len(m.dirs) < 2 && !d.IsShort || name == journal.Guard {
 		d.Disk().Remove(name, done)
 		return
 	}
@@ -30,26 +31,27 @@ func (m *Manager) clearDeleted(d *LogDir, name string, done func(error)) {
 
 func removeEntries(d disk.Disk, dir string, done func(error)) {
 	d.List(dir, func(entries []string, err error) {
-		if err != nil {
+		if err != nil && !errors.Is(err, disk.ErrNotExist) {
 			done(err)
 			return
 		}
 		sequence(len(entries), func(i int, next func(error)) {
-			d.Remove(path.Join(dir, entries[i]), next)
+			removeFile(d, path.Join(dir, entries[i]), next)
 		}, done)
 	})
 }
 
-// removeEmptied runs when the future logs are settled. An offline directory may have another one.
+// removeEmptied runs when the future logs are settled. An absent directory may have another one.
+// An operator may have removed a deleted log's directory meanwhile.
 func (m *Manager) removeEmptied(done func(error)) {
 	all := m.foundDeleted
 	m.foundDeleted = nil
 	sequence(len(all), func(i int, next func(error)) {
-		if m.AnyOffline() {
+		if m.lacksDir() {
 			next(nil)
 			return
 		}
 		d := all[i].home
-		d.Disk().Remove(all[i].name, func(err error) { next(m.onLoaded(d, err)) })
+		removeFile(d.Disk(), all[i].name, func(err error) { next(m.onLoaded(d, err)) })
 	}, done)
 }

@@ -63,7 +63,7 @@ type foundFuture struct {
 func (m *Manager) settleFutures(done func(error)) {
 	found := m.swappedFirst()
 	m.foundFutures = nil
-	isShort := m.AnyOffline() || slices.ContainsFunc(m.dirs, func(d *LogDir) bool { return d.IsShort })
+	isShort := m.lacksDir()
 	sequence(len(found), func(i int, next func(error)) {
 		f := found[i]
 		settled := func(err error) { next(m.onLoaded(f.dir, err)) }
@@ -71,6 +71,7 @@ func (m *Manager) settleFutures(done func(error)) {
 		switch {
 		case !f.dir.IsOnline() || l == nil && isShort:
 			m.keepInCheckpoints(f.dir, f.partition, f.dir.savedOf(f.partition))
+			m.unsettled = append(m.unsettled, f.partition)
 			next(nil)
 		case l == nil:
 			m.promote(f, settled)
@@ -81,6 +82,11 @@ func (m *Manager) settleFutures(done func(error)) {
 			f.dir.Disk().Remove(f.name, settled)
 		}
 	}, done)
+}
+
+// lacksDir reports whether a log directory is offline, or was not found at the start.
+func (m *Manager) lacksDir() bool {
+	return m.AnyOffline() || slices.ContainsFunc(m.dirs, func(d *LogDir) bool { return d.IsShort })
 }
 
 // swappedFirst returns the future logs that were found. Those come first whose swap has begun.
@@ -135,6 +141,12 @@ func (m *Manager) Future(p event.Partition) *Log {
 // IsMakingFuture reports whether a CreateFuture has not ended yet.
 func (m *Manager) IsMakingFuture(p event.Partition) bool { return m.makingFuture[p] }
 
+// MayHideFuture reports whether a disk may have a future log of a partition that is not open.
+// CreateFuture then fails.
+func (m *Manager) MayHideFuture(p event.Partition) bool {
+	return m.AnyOffline() || slices.Contains(m.unsettled, p)
+}
+
 // CreateFuture makes a future log, empty, of a partition that has a log and no future one. Its first offset is start.
 func (m *Manager) CreateFuture(d *LogDir, p event.Partition, start int64, done func(*Log, error)) {
 	l := m.Get(p)
@@ -167,7 +179,7 @@ func (m *Manager) CreateFuture(d *LogDir, p event.Partition, start int64, done f
 		done(future, nil)
 	}
 	create := func() {
-		if m.Get(p) != l || m.AnyOffline() { // an offline directory may have the last future log
+		if m.Get(p) != l || m.MayHideFuture(p) {
 			delete(m.makingFuture, p)
 			done(nil, ErrOffline)
 			return

@@ -461,3 +461,44 @@ func TestAStartPromotesTheFutureLogWhoseSwapHasBegun(t *testing.T) {
 		}
 	}
 }
+
+// A start that lacks a directory promotes nothing. It must leave the next start one clear choice.
+func TestAStartWithoutADirectoryKeepsTheSwapsName(t *testing.T) {
+	n := newTwoDirs(t)
+	n.mustOpen()
+	l := n.create(n.dirs[0], testPartition, 1)
+	aside, old := asideName(n.copied(n.dirs[1]).dir), n.dirs[0].Disk()
+	n.must("rename", func(done func(error)) { old.Rename(l.dir, aside, done) })
+	n.isShort = true
+	n.mustOpen()
+	if _, isKept := n.disks[0].Dir(aside); !isKept {
+		t.Error("the old log's name is gone")
+	}
+	n.create(n.dirs[1], testPartition, 1)
+	err := n.await("future", func(done func(error)) {
+		n.m.CreateFuture(n.dirs[0], testPartition, 0, func(_ *Log, err error) { done(err) })
+	})
+	if err != ErrOffline {
+		t.Errorf("a second future log: got %v, want %v", err, ErrOffline)
+	}
+}
+
+func TestAnOperatorMayRemoveADeletedLogDuringTheStart(t *testing.T) {
+	for step, more := 0, true; more; step++ {
+		n := newTwoDirs(t)
+		n.mustOpen()
+		name, d := asideName(futureName(testPartition, [16]byte{})), n.dirs[0].Disk()
+		n.must("mkdir", func(done func(error)) { d.Mkdir(name+"/truncated", done) })
+		var err error
+		n.begin(func(failure error) { err, more = failure, false })
+		for range step {
+			n.world.Step()
+		}
+		isRunning := more
+		d.Remove(name, func(error) {})
+		if n.wait(time.Second); err != nil || n.m.AnyOffline() {
+			t.Fatalf("step %d: the start has lost a directory: %v", step, err)
+		}
+		more = isRunning
+	}
+}

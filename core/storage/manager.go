@@ -28,8 +28,9 @@ type Manager struct {
 	closedLogs   []closedLog
 	makingFuture map[event.Partition]bool
 	futuresMade  int
-	foundFutures []foundFuture // at the start
-	foundDeleted []emptiedDir  // likewise
+	foundFutures []foundFuture     // at the start
+	foundDeleted []emptiedDir      // likewise
+	unsettled    []event.Partition // whose future logs the start has left on their disks
 	interrupted  map[event.Partition]*LogDir
 
 	config    func(event.Partition) LogConfig
