@@ -59,6 +59,9 @@ type RemoteCopy struct {
 func (c *Cluster) TierOf(p *Partition) *Tier {
 	if p.Tier == nil {
 		p.Tier = &Tier{EnabledAt: c.ImageEnd}
+		for _, r := range p.Replicas {
+			c.SampleStable(r) // an idle replica may copy, and be removed before its next event
+		}
 	}
 	return p.Tier
 }
