@@ -28,3 +28,12 @@ func TestARecordThatNobodyHasIsMissing(t *testing.T) {
 		t.Errorf("retention has deleted offset %d, and a broker that was killed has it back: it is missing", at)
 	}
 }
+
+func TestALateResponseDoesNotHideTheLastDelivery(t *testing.T) {
+	_, s := lettered() // its limit is 5
+	s.Delivered("m", 1, 0, 5, 5, 3*second, 3*second)
+	s.Delivered("n", 1, 0, 5, 4, 2*second, 4*second)
+	if at := s.Missing(0, 5, 6); at != -1 {
+		t.Errorf("offset %d has reached the delivery limit, and is missing", at)
+	}
+}

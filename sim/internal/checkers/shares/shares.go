@@ -3,6 +3,7 @@ package shares
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/scheduler"
@@ -257,21 +258,34 @@ func (s *Shares) Missing(partition int, start, end int64) int64 {
 	return -1
 }
 
-// isOver reports whether a record may be done, as far as members know. Each answer that was lost
-// since the last delivery may have been one more.
+// isOver reports whether a record may be done, as far as members know.
 func (s *Shares) isOver(partition int, r *sharedRecord) bool {
 	if r.done > 0 || r.open > 0 || len(r.letters) > 0 {
 		return true
 	}
-	count, since := 0, scheduler.Instant(0)
-	if n := len(r.deliveries); n > 0 {
-		count, since = int(r.deliveries[n-1].count), r.deliveries[n-1].asked
+	if len(r.deliveries) == 0 {
+		return s.mayReachLimit(partition, delivery{})
 	}
+	// Responses can overtake each other. A delivery may be the leader's last one, unless a fetch
+	// that was sent after its arrival has got the record too.
+	var lastAsked scheduler.Instant
+	for _, d := range r.deliveries {
+		lastAsked = max(lastAsked, d.asked)
+	}
+	return slices.ContainsFunc(r.deliveries, func(d delivery) bool {
+		return d.at >= lastAsked && s.mayReachLimit(partition, d)
+	})
+}
+
+// mayReachLimit reports whether a delivery may have used up the limit. Each response that was lost
+// since then may have been one more.
+func (s *Shares) mayReachLimit(partition int, d delivery) bool {
+	count := int(d.count)
 	if count >= int(s.limit) {
 		return true
 	}
 	for _, t := range s.unheard[partition] {
-		if t >= since {
+		if t >= d.asked {
 			count++
 		}
 	}
