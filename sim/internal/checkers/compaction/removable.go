@@ -119,6 +119,11 @@ func endedRecord(r, other *logmodel.Replica, marker int) int64 {
 		if b.Control {
 			break
 		}
+		// Retention has deleted this batch from r alone. The other log has its own marker for it,
+		// and a replica that copies only the batch starts again when r leads.
+		if b.Next <= r.LogStart && other.End > m.Base {
+			break
+		}
 		if i := other.SlotAt(b.Base); i >= other.First && other.Holds(id) && !other.Slots[i].Gone &&
 			other.Slots[i].Form.Size > record.HeaderSize {
 			return b.Base
