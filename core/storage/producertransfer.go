@@ -89,6 +89,11 @@ func (l *Log) ProducerSnapshotAt(offset int64, done func(snapshot []byte, err er
 			done(nil, err)
 			return
 		}
+		// Compaction removes a committed marker once no record of its transaction is left, and a
+		// snapshot may still have that transaction open. Only the live states can tell.
+		if offset < l.compactedBelow() {
+			p.forgetOpen()
+		}
 		p.fillFrom(&l.producers, offset)
 		done(marshalSnapshot(p.sorted()), nil)
 	},

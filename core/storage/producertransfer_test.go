@@ -3,6 +3,8 @@ package storage
 import (
 	"fmt"
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/lockstep/lockstep/core/record"
@@ -94,6 +96,61 @@ func TestCorruptBatchBelowTheLogStartCostsANewReplicaNoProducer(t *testing.T) {
 					t.Errorf("got %+v, want %+v", g, w)
 				}
 			}
+		})
+	}
+}
+
+// logWithoutMarker returns a log whose snapshot at offset 2 has an open transaction. The cleaner
+// has removed that transaction's record and its marker.
+func logWithoutMarker(t *testing.T, logStart int64) (*node, *Log) {
+	n, l, _ := guardedLog(t)
+	n.append(l, producerOf(n, 7, -1, true, put("a", "1")), 0)
+	n.put(l, put("b", "1"))
+	n.roll(l)
+	n.append(l, record.BuildMarker(7, 0, record.Marker{Commit: true}, n.loop.UnixMilli()), 0)
+	n.put(l, put("a", "2"))
+	n.roll(l)
+	l.SetHighWatermark(4)
+	l.AdvanceLogStart(logStart)
+	n.must("retention", l.DeleteOldSegments)
+	l.producers.clear() // the producer has expired, so no batch stays for its sake
+	l.SetRemovable(4)
+	l.config.SegmentBytes = 1 // the cleaner joins no segments
+	for range 5 {
+		n.cleanLater(l)
+	}
+	if got := n.cleanLater(l); strings.TrimPrefix(got, "1:1 ") != "3:1 " {
+		t.Fatalf("left: %s", got)
+	}
+	return n, l
+}
+
+func isAnyOpen(all []ProducerState) bool {
+	return slices.ContainsFunc(all, func(p ProducerState) bool { return p.TxnFirstOffset >= 0 })
+}
+
+func TestANewReplicaGetsNoTransactionWhoseMarkerIsCompacted(t *testing.T) {
+	n, l := logWithoutMarker(t, 2)
+	var snapshot []byte
+	n.must("snapshot", func(done func(error)) {
+		l.ProducerSnapshotAt(2, func(b []byte, err error) { snapshot = b; done(err) })
+	})
+	if got, err := parseSnapshot(snapshot); err != nil || isAnyOpen(got) {
+		t.Errorf("got %+v and %v", got, err)
+	}
+}
+
+// A replay starts from an earlier snapshot if the later ones are corrupt.
+func TestAReplayLeavesNoTransactionOpenWhoseMarkerIsCompacted(t *testing.T) {
+	for _, logStart := range []int64{0, 2} {
+		n, l := logWithoutMarker(t, logStart)
+		n.must("replay", func(done func(error)) {
+			l.rebuilder.load(2, 4, nil, func(p producers, err error) {
+				if p.replayed.from != 2 || isAnyOpen(p.sorted()) || p.firstOpen(-1) >= 0 {
+					t.Errorf("log start %d: got %+v", logStart, p)
+				}
+				done(err)
+			})
 		})
 	}
 }

@@ -140,6 +140,9 @@ func (u *rebuilder) load(start, upTo int64, aborted func(AbortedTxn), done func(
 				u.load(start, upTo, nil, done)
 				return
 			}
+			if max(p.replayed.from, l.logStart) < l.cleaned && l.cleaned <= upTo {
+				p.endCompacted()
+			}
 			done(p, err)
 		})
 	})

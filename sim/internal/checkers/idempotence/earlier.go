@@ -29,9 +29,11 @@ func (c *Checker) checkEarlierProducers(r *logmodel.Replica, _ *event.Event) {
 		if hasOwn || b.Sequence < 0 || c.mayHaveExpired(r, b) {
 			continue
 		}
+		// The leader of a compacted log omits a transaction whose marker is committed.
+		mayBeOver := (p.Topic.Compact || p.Cleaned.To > 0) && p.Outcome(b) != logmodel.Open
 		isKnown := slices.ContainsFunc(states, func(s storage.ProducerState) bool {
 			return s.ProducerID == c.IDs[b.Producer] && s.LastSequence() == b.LastSequence &&
-				(s.TxnFirstOffset >= 0) == b.Transactional
+				((s.TxnFirstOffset >= 0) == b.Transactional || mayBeOver && s.TxnFirstOffset < 0)
 		})
 		check := c.ledger.Compare(judge.I8)
 		if !isKnown && !check.Waives(judge.BatchCompacted, isSuperseded(p, b)) &&
