@@ -33,8 +33,12 @@ func (m *Manager) Producers(id event.Partition) ([]storage.ProducerState, error)
 }
 
 // check judges what the log does not: whether a transactional batch is part of a transaction that the coordinator knows of.
+//
+// A batch of transaction version 2 has a guard even without verification. Counter-example if that
+// is ignored: 1. The coordinator's response is late. 2. The transaction is aborted, and the log
+// forgets the producer with its new epoch. 3. The batch begins a transaction that no marker ends.
 func (p *Partition) check(b record.Batch, guard storage.Guard) error {
-	if !b.IsTransactional() || !p.m.verifies {
+	if !b.IsTransactional() || !p.m.verifies && guard == 0 {
 		return nil
 	}
 	return p.log.CheckVerified(b, guard)
