@@ -122,7 +122,12 @@ func wasReplaced(r *logmodel.Replica, before scheduler.Instant) bool {
 func (p *process) knowsFollower(r *logmodel.Replica, id int32, epoch int64) bool {
 	img := p.Broker.Image()
 	x, b := r.Partition.In(img), img.Broker(id)
-	return x != nil && x.HasReplica(id) && id != p.ID && b != nil && b.Epoch == epoch
+	if x == nil || !x.HasReplica(id) || id == p.ID || b == nil || b.Epoch != epoch {
+		return false
+	}
+	// A leader ignores metadata that is older than the response to its last ISR change.
+	led := p.Broker.Replicas().Partition(r.Partition.ID)
+	return led == nil || led.PartitionEpoch() <= x.PartitionEpoch
 }
 
 // onProduced skips transactions, for which the broker also returns the coordinator's errors.
