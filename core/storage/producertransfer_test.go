@@ -154,3 +154,20 @@ func TestAReplayLeavesNoTransactionOpenWhoseMarkerIsCompacted(t *testing.T) {
 		})
 	}
 }
+
+func TestAForeignCleanerCheckpointEndsNoTransaction(t *testing.T) {
+	n, l, _ := guardedLog(t)
+	n.append(l, producerOf(n, 7, 0, true, put("a", "1")), 0)
+	n.roll(l)
+	n.put(l, put("b", "1"))
+	l.SetHighWatermark(2)
+	l.cleaned = 2
+	n.must("replay", func(done func(error)) {
+		l.rebuilder.load(1, 2, nil, func(p producers, err error) {
+			if p.replayed.from != 1 || p.firstOpen(-1) != 0 {
+				t.Errorf("got %+v", p)
+			}
+			done(err)
+		})
+	})
+}

@@ -126,7 +126,7 @@ func (u *rebuilder) load(start, upTo int64, aborted func(AbortedTxn), done func(
 		if l.env.MayExpire() {
 			p.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
 		}
-		u.walkProducers(&p, upTo, func(b record.Batch) {
+		visit := func(b record.Batch) {
 			t, ok := p.update(b)
 			if ok && aborted != nil {
 				aborted(t)
@@ -134,17 +134,18 @@ func (u *rebuilder) load(start, upTo int64, aborted func(AbortedTxn), done func(
 			if ok && l.incomplete.is {
 				p.replayed.aborted = append(p.replayed.aborted, t)
 			}
-		}, func(err error) {
+		}
+		end := func(err error) {
 			if err == nil && l.segments.first().base != first { // segments went meanwhile, perhaps unread
 				invariant.Check(aborted == nil, "%s: segments are deleted while it opens", l.partition)
 				u.load(start, upTo, nil, done)
 				return
 			}
-			if max(p.replayed.from, l.logStart) < l.cleaned && l.cleaned <= upTo {
-				p.endCompacted()
-			}
 			done(p, err)
-		})
+		}
+		steps(end,
+			func(next func(error)) { u.walkProducers(&p, upTo, visit, next) },
+			func(next func(error)) { u.endCompacted(&p, upTo, next) })
 	})
 }
 

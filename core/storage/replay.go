@@ -62,20 +62,6 @@ func (u *rebuilder) walkProducers(
 	})
 }
 
-// endCompacted follows a replay of all that the cleaner has compacted after the replay's snapshot.
-// The cleaner never passes an open transaction. So it has removed the marker of each one that the
-// snapshot has open, and of which the replay has met no batch.
-func (s *producers) endCompacted() {
-	s.txns = slices.DeleteFunc(s.txns, func(t openTxn) bool {
-		p := s.get(t.producerID)
-		isOver := t.last < 0 && t.first < s.replayed.from && p.lastOffset() < s.replayed.from
-		if isOver {
-			p.TxnFirstOffset = -1
-		}
-		return isOver
-	})
-}
-
 // walk visits the valid batches on disk that lie in [r.from, upTo), in order.
 func (u *rebuilder) walk(r *replay, upTo int64, visit func(b record.Batch), done func(error)) {
 	l := u.log
