@@ -79,7 +79,9 @@ func (c *Cluster) requireDurable(r *Replica) {
 // IsMoving reports whether a log is about to have the name of one in another log directory. A
 // failed directory may have interrupted that, so an offline log counts if its node has several.
 func (c *Cluster) IsMoving(r *Replica) bool {
-	if log := c.Open(r); log != nil {
+	log := c.Open(r)
+	stored, isStored := log.(interface{ IsOnline() bool })
+	if log != nil && (!isStored || stored.IsOnline()) {
 		return log.IsMoving()
 	}
 	dirs, ok := c.Inspector.(logDirs)
