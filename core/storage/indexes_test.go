@@ -1,9 +1,11 @@
 package storage
 
 import (
+	"bytes"
 	"testing"
 
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/disk/simdisk"
 )
 
 // A segment that lost its last batches while the broker was down may end exactly between two.
@@ -61,5 +63,38 @@ func TestARecalledTransactionStaysOpenOnlyIfNoMarkerCanBeMissing(t *testing.T) {
 		if (after.get(7).TxnFirstOffset == 4) != c.isOpen || (len(after.txns) == 1) != c.isOpen {
 			t.Errorf("%+v: the state is %+v, with the transactions %v", c, after.get(7), after.txns)
 		}
+	}
+}
+
+// A start rebuilds the time index of a segment that no manifest describes. Retention would delete
+// that segment if the next start took a torn index for its age.
+func TestNoCrashTearsAnIndexBelowTheRecoveryPoint(t *testing.T) {
+	const now = 1_700_000_000_000
+	n := newNode(t, 1)
+	o := n.options(smallConfig())
+	l := n.open(o)
+	n.append(l, batch(0, 0, 1, 10, now), 0)
+	n.roll(l)
+	n.append(l, batch(1, 0, 1, 10, now), 0)
+	n.must("close", l.Close)
+	name := l.pathOf(0, timeIndexSuffix)
+	whole := bytes.Clone(n.disk.Peek(name))
+	for entries := 1; entries <= 2; entries++ {
+		zeros := make([]byte, entries*timeEntrySize)
+		n.must("zero", func(done func(error)) { rewriteFile(n.disk, name, zeros, done) })
+		l, o.RecoveryPoint = nil, 2
+		Open(n.env, o, func(opened *Log, _ error) { l = opened })
+		for l == nil && n.world.Step() {
+			for image := range n.disk.CrashStates() {
+				got := simdisk.NewFrom(n.loop, 1, simdisk.Options{}, image).Peek(name)
+				if !bytes.Equal(got, zeros) && !bytes.Equal(got, whole) {
+					t.Fatalf("a crash leaves %x", got)
+				}
+			}
+		}
+		if got := l.segments.first().maxTimestamp; got != now {
+			t.Errorf("%d empty entries: the last record is of %d, not %d", entries, got, now)
+		}
+		n.must("close", l.Close)
 	}
 }

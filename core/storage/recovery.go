@@ -169,13 +169,16 @@ func (p *opener) keepSegments(next func(error)) {
 		if kept.IsWalked {
 			p.adoptWalk(g, p.walks[i], kept)
 		}
+		// The next start may trust the indexes below the recovery point, so no crash may tear them.
+		g.swapsIndexes = l.segments.after(g) != nil && l.segmentEnd(g) <= p.o.RecoveryPoint
+		written := func(err error) { g.swapsIndexes = false; next(err) }
 		switch {
 		case kept.BuildsIndex:
-			l.buildIndex(g, next)
+			l.buildIndex(g, written)
 		case kept.WritesIndex:
-			l.writeIndexes(g, next)
+			l.writeIndexes(g, written)
 		default:
-			next(nil)
+			written(nil)
 		}
 	}, next)
 }

@@ -380,7 +380,8 @@ func (r *logReader) readLastTime(g *segment, done func(isValid bool, err error))
 		f.ReadAt(b, size-int64(len(b)), func(n int, err error) {
 			f.Close()
 			times, bad := parseTimeIndex(b[:n])
-			if err == nil && bad != nil || isCorruption(err) {
+			isZeroed := bad == nil && times.last().timestamp == 0
+			if err == nil && (bad != nil || isZeroed) || isCorruption(err) {
 				done(false, nil)
 				return
 			}

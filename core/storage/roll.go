@@ -163,9 +163,13 @@ func (l *Log) writeIndexes(g *segment, done func(error)) {
 
 // writeIndexesAs writes them under names that have another suffix behind their own.
 func (l *Log) writeIndexesAs(g *segment, suffix string, done func(error)) {
+	writeFile := rewriteFile
+	if g.swapsIndexes {
+		writeFile = WriteFileAtomic
+	}
 	write := func(own string, sum *uint32, content []byte, next func(error)) {
 		*sum = checksum(content)
-		rewriteFile(l.env.Disk, l.pathOf(g.base, own, suffix), content, next)
+		writeFile(l.env.Disk, l.pathOf(g.base, own, suffix), content, next)
 	}
 	steps(done,
 		func(next func(error)) { write(indexSuffix, &g.sums.index, g.index.marshal(), next) },
