@@ -97,7 +97,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Scope: "that log, at that moment",
 	},
 	FileCorrupt: {
-		Name: "file-corrupt", Promise: "P5", Checkers: []ID{I7, I8, I25, I26},
+		Name: "file-corrupt", Promise: "P5", Checkers: []ID{I7, I8, I21, I25, I26},
 		Text: "a segment of a log that a fault has corrupted fails its checksums or is suspected " +
 			"by its broker, or a crash tore a producer snapshot: nothing is rebuilt from that " +
 			"file or compared with it",

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/record"
+	"github.com/lockstep/lockstep/sim/internal/harm"
 	"github.com/lockstep/lockstep/sim/internal/judge"
 	"github.com/lockstep/lockstep/sim/internal/logmodel"
 )
@@ -41,6 +42,10 @@ func (c *Checker) checkTruncatedCopy(r *logmodel.Replica, e *event.Event) {
 		}
 		if b.Gone || copied[batchName{b.Base, b.Epoch}] {
 			continue
+		}
+		corrupt := c.Harms.Covering(harm.Corrupt, r.Place().Offsets(b.Base, b.Next), harm.Ever)
+		if c.ledger.WaivesFor(judge.I21, judge.FileCorrupt, corrupt) {
+			continue // a copy has only valid batches
 		}
 		// A copy ends at the first batch that does not fit. Retention or the cleaner may have
 		// removed that batch meanwhile. The log's unit tests check where exactly a copy ends.
