@@ -26,7 +26,7 @@ func (f *Follower) verify(l *logCopy, lead leadership) error {
 			return k.startOver(fmt.Sprintf("its leader epoch is %d, and was %d: the source was reset "+
 				"to an earlier state", lead.epoch, state.Epochs[n-1].Epoch))
 		}
-		end, err := f.cluster.commonEnd(lead, &state)
+		end, err := f.cluster.commonEnd(lead, &state, l.isCompacted)
 		if err != nil {
 			return err
 		}
@@ -106,7 +106,7 @@ func (f *Follower) verifyUnstored(k *keptLog, lead leadership) error {
 
 // commonEnd returns an offset from which on a stored log differs from the leader's, or its end. An
 // earlier offset may differ, too: the caller truncates the log and asks again (KIP-279).
-func (c *cluster) commonEnd(lead leadership, own *LogState) (int64, error) {
+func (c *cluster) commonEnd(lead leadership, own *LogState, isCompacted bool) (int64, error) {
 	if own.End == 0 {
 		return 0, nil
 	}
@@ -121,10 +121,32 @@ func (c *cluster) commonEnd(lead leadership, own *LogState) (int64, error) {
 	if theirs.at < 0 {
 		return 0, errors.New("the leader does not know the leader epoch of the last copied batch")
 	}
-	for _, e := range own.Epochs {
-		if e.Epoch > theirs.epoch {
-			return min(theirs.at, e.Start), nil
+	for i, e := range own.Epochs {
+		if e.Epoch <= theirs.epoch {
+			continue
 		}
+		isShared := i > 0 && own.Epochs[i-1].Epoch == theirs.epoch
+		if isCompacted && isShared && theirs.at >= own.End {
+			return c.endAfterGap(lead, e.Start, own.End)
+		}
+		return min(theirs.at, e.Start), nil
 	}
 	return theirs.at, nil
+}
+
+// endAfterGap is commonEnd for the offsets [from, to), whose epochs the leader does not know. A
+// replica that has copied a compacted log lacks the epochs of which no batch was left. So the logs
+// differ only if the leader has a batch there.
+func (c *cluster) endAfterGap(lead leadership, from, to int64) (int64, error) {
+	got, err := c.fetch(lead, from, 1)
+	switch {
+	case slices.Contains(unreadable, err):
+		return from, nil
+	case got == nil || err != nil:
+		return 0, cmp.Or(err, errThrottled)
+	}
+	if b, _, err := record.Parse(got.RecordBatches); err == nil && b.BaseOffset() >= to {
+		return to, nil
+	}
+	return from, nil
 }
