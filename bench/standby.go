@@ -55,11 +55,9 @@ func measureStandby(ctx context.Context, t *trial) ([]result, error) {
 		if err := s.follow(ctx); err != nil {
 			return err
 		}
-		before := load.bytes.Load()
-		if err := s.watch(ctx, &r); err != nil {
+		if err := s.watch(ctx, load, &r); err != nil {
 			return err
 		}
-		r.MBPerSecond = float64(load.bytes.Load()-before) / 1e6 / r.Seconds
 		load.cancel()
 		t.cluster.nodes[0].Kill()
 		r.FailoverSeconds, err = s.promote(ctx, time.Now())

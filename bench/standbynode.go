@@ -61,15 +61,19 @@ func (s *standby) lastCut(ctx context.Context) (taken time.Time, err error) {
 }
 
 // watch samples the age of the last cut for the row's time, and measures both sides' processes.
-func (s *standby) watch(ctx context.Context, r *result) error {
+// It continues until the load has an acknowledgement, because that time may be less than a linger.
+func (s *standby) watch(ctx context.Context, load *steadyTransactions, r *result) error {
 	const every = 50 * time.Millisecond
 	var ages []time.Duration
 	var errs [4]error
+	isDone := func() bool { return r.Seconds >= s.row.For.Seconds() && r.MBPerSecond > 0 }
 	sample := func() {
-		for began := time.Now(); errs[0] == nil && r.Seconds < s.row.For.Seconds(); sleep(ctx, every) {
+		began, before := time.Now(), load.bytes.Load()
+		for ; errs[0] == nil && !isDone(); sleep(ctx, every) {
 			var taken time.Time
 			taken, errs[0] = s.lastCut(ctx)
 			ages, r.Seconds = append(ages, time.Since(taken)), time.Since(began).Seconds()
+			r.MBPerSecond = float64(load.bytes.Load()-before) / 1e6 / r.Seconds
 		}
 	}
 	r.Cores, errs[1] = coresFor(func() {
