@@ -51,20 +51,28 @@ func (f *Follower) verifyLast(k *keptLog, lead leadership) error {
 	if err != nil || own.Count == 0 {
 		return err
 	}
-	got, err := f.cluster.fetch(lead, own.NextOffset()-1, 1)
-	switch {
-	case slices.Contains(unreadable, err):
-		return nil
-	case got == nil || err != nil:
-		return cmp.Or(err, errThrottled)
-	}
-	b, _, err := record.Parse(got.RecordBatches)
-	if err != nil || b.IsLegacy() || !b.CheckCRC() || b.BaseOffset() >= own.NextOffset() ||
+	b, err := f.cluster.batchFrom(lead, own.NextOffset()-1)
+	if b == nil || b.IsLegacy() || !b.CheckCRC() || b.BaseOffset() >= own.NextOffset() ||
 		couldBeSame(own, b.Header()) {
-		return nil
+		return err
 	}
 	return k.startOver(fmt.Sprintf("its leader has another batch at offset %d: the source was "+
 		"reset to an earlier state", own.BaseOffset))
+}
+
+// batchFrom returns the leader's first batch from an offset on, or nil if it has none to give.
+func (c *cluster) batchFrom(lead leadership, offset int64) (record.Batch, error) {
+	got, err := c.fetch(lead, offset, 1)
+	switch {
+	case slices.Contains(unreadable, err):
+		return nil, nil
+	case got == nil || err != nil:
+		return nil, cmp.Or(err, errThrottled)
+	}
+	if b, _, err := record.Parse(got.RecordBatches); err == nil {
+		return b, nil
+	}
+	return nil, nil
 }
 
 // unreadable are the errors of a leader that has deleted or lost a batch.
@@ -136,17 +144,12 @@ func (c *cluster) commonEnd(lead leadership, own *LogState, isCompacted bool) (i
 
 // endAfterGap is commonEnd for the offsets [from, to), whose epochs the leader does not know. A
 // replica that has copied a compacted log lacks the epochs of which no batch was left. So the logs
-// differ only if the leader has a batch there.
+// differ only if the leader has a batch there. Without a later batch as proof they count as
+// different, because a standby that stops loses nothing.
 func (c *cluster) endAfterGap(lead leadership, from, to int64) (int64, error) {
-	got, err := c.fetch(lead, from, 1)
-	switch {
-	case slices.Contains(unreadable, err):
-		return from, nil
-	case got == nil || err != nil:
-		return 0, cmp.Or(err, errThrottled)
-	}
-	if b, _, err := record.Parse(got.RecordBatches); err == nil && b.BaseOffset() >= to {
+	b, err := c.batchFrom(lead, from)
+	if b != nil && b.BaseOffset() >= to {
 		return to, nil
 	}
-	return from, nil
+	return from, err
 }
