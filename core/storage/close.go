@@ -56,7 +56,7 @@ func (l *Log) Close(done func(error)) {
 func closeIndexes(l *Log, done func(error)) {
 	g := l.active
 	if len(g.index.entries) > 0 {
-		l.writeIndexes(g, done)
+		l.writeIndexes(g, rewriteFile, done)
 		return
 	}
 	l.env.Disk.Open(l.pathOf(g.base, indexSuffix), func(f disk.File, size int64, err error) {
@@ -66,7 +66,7 @@ func closeIndexes(l *Log, done func(error)) {
 		}
 		f.Close()
 		if size > 0 {
-			l.writeIndexes(g, done)
+			l.writeIndexes(g, rewriteFile, done)
 			return
 		}
 		times := g.times.marshal()

@@ -13,6 +13,9 @@ import (
 // maxSmallFile bounds what ReadFile takes into memory: an index of Kafka's default size fits well.
 const maxSmallFile = 256 << 20
 
+// fileWriter is WriteFileAtomic or rewriteFile.
+type fileWriter func(d disk.Disk, name string, data []byte, done func(error))
+
 // WriteFileAtomic replaces a file's content such that after any crash it is the old or the new:
 // a temporary file is written and synced, renamed, and the directory synced. One at a time per name.
 func WriteFileAtomic(d disk.Disk, name string, data []byte, done func(error)) {

@@ -46,7 +46,7 @@ func (l *Log) loadIndex(g *segment, queue *loadQueue, done func(error)) {
 			done(ErrOffline)
 		case isCorruption(err) || errors.Is(err, disk.ErrNotExist):
 			l.reportFile(name, err)
-			l.buildIndex(g, done)
+			l.buildIndex(g, rewriteFile, done)
 		case err != nil:
 			done(err)
 		default:
@@ -112,7 +112,7 @@ type indexBuild struct {
 }
 
 // buildIndex runs an indexBuild.
-func (l *Log) buildIndex(g *segment, done func(error)) {
+func (l *Log) buildIndex(g *segment, write fileWriter, done func(error)) {
 	b := &indexBuild{newJob(l, g, samePositions), newSegment(g.base, g.createdMs), g.indexed}
 	g.builds++
 	l.indexBuilds++
@@ -120,7 +120,7 @@ func (l *Log) buildIndex(g *segment, done func(error)) {
 		g.builds--
 		l.indexBuilds--
 		done(err)
-	}, b.scan, b.store)
+	}, b.scan, func(next func(error)) { b.store(write, next) })
 }
 
 // scan leaves corrupt ranges to an inspection, which knows the log's epochs.
@@ -134,7 +134,7 @@ func (b *indexBuild) scan(done func(error)) {
 	reader.walk(g, o, visit, done)
 }
 
-func (b *indexBuild) store(done func(error)) {
+func (b *indexBuild) store(write fileWriter, done func(error)) {
 	switch g, made := b.seg, b.made; {
 	case g.removed:
 		done(nil)
@@ -150,7 +150,7 @@ func (b *indexBuild) store(done func(error)) {
 		made.seal()
 		g.maxTimestamp, g.maxTimestampOffset = made.maxTimestamp, made.maxTimestampOffset
 		g.adoptIndex(made.index, made.times)
-		b.log.writeIndexes(g, func(err error) {
+		b.log.writeIndexes(g, write, func(err error) {
 			b.log.manifest.saveSoon()
 			if err == nil && g.removed {
 				removeOpenedIndexes(b.log, g, done)

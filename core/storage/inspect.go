@@ -186,5 +186,5 @@ func (x *inspection) conclude(done func(error)) {
 		done(nil)
 		return
 	}
-	l.buildIndex(g, done)
+	l.buildIndex(g, rewriteFile, done)
 }

@@ -151,7 +151,6 @@ func (m *Manager) openAll(d *LogDir, names []string, done func(error)) {
 			if p, ok := parseFutureName(dir); ok {
 				m.foundFutures = append(m.foundFutures, foundFuture{d, dir, p})
 			}
-		case strings.HasSuffix(dir, deleteSuffix):
 		case strings.HasSuffix(dir, straySuffix):
 			m.findStray(d, dir, next)
 			return

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lockstep/lockstep/core/record"
 )
@@ -170,4 +171,63 @@ func TestAForeignCleanerCheckpointEndsNoTransaction(t *testing.T) {
 			done(err)
 		})
 	})
+}
+
+// The log derives its producers again after a truncation, and once more after a repair that
+// follows it. Neither replay finds a corrupt batch below the log start.
+func TestCorruptBatchBelowTheLogStartCostsATruncatedLogNoProducer(t *testing.T) {
+	const start = 4
+	for i := range 2 * start {
+		corrupt, isCutFirst := i/2, i&1 != 0
+		t.Run(fmt.Sprintf("offset %d, cut first %t", corrupt, isCutFirst), func(t *testing.T) {
+			r := &rotting{node: newNode(t, 1)}
+			r.l = r.smallLog(r.smallManager())
+			of := func(id int64, epoch int16, sequence int32) record.Batch {
+				return producerBatch(0, 0, 1, 10, r.loop.UnixMilli(), id, epoch, sequence)
+			}
+			for _, b := range []record.Batch{
+				of(7, 0, 0), of(8, 0, 0), of(7, 0, 1), of(8, 1, 0), of(9, 0, 0),
+			} {
+				r.append(r.l, b, 0)
+			}
+			want := r.l.Producers()
+			r.append(r.l, of(9, 0, 1), 0)
+			r.l.SetHighWatermark(start + 1)
+			r.settle(r.l)
+			r.good = r.content(r.l)
+			r.flip(corrupt, 65, 1)
+			cut := func() { r.must("cut", func(done func(error)) { r.l.TruncateTo(start+1, done) }) }
+			if isCutFirst {
+				cut()
+			}
+			r.l.AdvanceLogStart(start)
+			r.inspectAll()
+			if err := r.repair(r.good[start : start+1]); err != nil {
+				t.Fatal(err)
+			}
+			if !isCutFirst {
+				cut()
+			}
+			if r.sleep(time.Second); r.l.incomplete.is || r.l.IsRebuilding() {
+				t.Fatal("the last replay has not ended")
+			}
+			isSame := func(a, b ProducerState) bool {
+				return a.Epoch == b.Epoch && a.LastSequence() == b.LastSequence()
+			}
+			if got := r.l.Producers(); !slices.EqualFunc(got, want, isSame) {
+				t.Errorf("got %+v, want %+v", got, want)
+			}
+			r.must("remove the snapshots", func(done func(error)) {
+				r.l.snapshots.remove(func(int64) bool { return true }, done)
+			})
+			r.must("derive a snapshot", func(done func(error)) {
+				r.l.snapshots.lookUp(start+1, func(b []byte, err error) {
+					if got, _ := parseSnapshot(b); !slices.EqualFunc(got, want, isSame) {
+						t.Errorf("the snapshot has %+v, want %+v", got, want)
+					}
+					done(err)
+				})
+			})
+		})
+	}
 }

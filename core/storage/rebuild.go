@@ -57,7 +57,7 @@ func (u *rebuilder) queue(done func(error)) {
 			}
 			invariant.Check(u.isRunning && len(l.producers.states) == 0,
 				"%s: a rebuild replaces live producer state", l.partition)
-			p.recall(u.remembered, max(l.segments.first().base, p.replayed.skippedTo))
+			u.recall(&p, upTo)
 			var snapshot []byte
 			if l.segments.floor(upTo).base == upTo && p.replayed.isComplete() {
 				snapshot = marshalSnapshot(p.sorted())

@@ -1,5 +1,21 @@
 package storage
 
+import (
+	"math"
+	"slices"
+)
+
+// recall completes a replay up to an offset with the states in memory. A replay does not notice a
+// corrupt batch below the log start, because a repair leaves a gap there.
+func (u *rebuilder) recall(p *producers, upTo int64) {
+	l := u.log
+	known := knownBelow(l.producers.sorted(), math.MaxInt64, upTo)
+	if u.isRunning {
+		known = knownBelow(slices.Clone(u.remembered), 0, upTo)
+	}
+	p.recall(known, max(l.segments.first().base, l.logStart, p.replayed.skippedTo))
+}
+
 // knownBelow is what is still true of producers when a log is cut at an offset. The states have seen
 // every marker from exactFrom on, so a transaction stays open if its last batch lies between the two.
 func knownBelow(all []ProducerState, exactFrom, offset int64) []ProducerState {
@@ -21,8 +37,8 @@ func knownBelow(all []ProducerState, exactFrom, offset int64) []ProducerState {
 	return known
 }
 
-// recall adds producers whose last batch has left the log, which begins at start, before it could be read
-// back. A full disk does not wait for that.
+// recall adds the producers whose last batch a replay has missed. The replay has seen every batch
+// from start on. An earlier one may be corrupt, or deleted because the disk was full.
 //
 // Counter-example: the leader takes a batch, and its disk is full. It follows another leader for a moment,
 // cuts its log, and deletes an old segment to make room. When it leads again the producer sends a batch
@@ -36,10 +52,11 @@ func (s *producers) recall(known []ProducerState, start int64) {
 		case last >= start:
 		case p == nil:
 			s.load(known[i : i+1])
-		case p.Epoch == k.Epoch && (p.count == 0 || p.batches[p.count-1].LastOffset < last):
+		case p.Epoch <= k.Epoch && p.lastOffset() < last:
 			k.TxnFirstOffset = p.TxnFirstOffset
-			if p.CoordinatorEpoch >= 0 && p.count == 0 { // the log still has a marker after the batch
-				k.CoordinatorEpoch, k.LastTimestamp = p.CoordinatorEpoch, p.LastTimestamp
+			if p.Epoch == k.Epoch && p.CoordinatorEpoch >= 0 && p.count == 0 { // it has a marker
+				k.CoordinatorEpoch = p.CoordinatorEpoch
+				k.LastTimestamp = max(k.LastTimestamp, p.LastTimestamp)
 			}
 			s.states[k.ProducerID] = k
 		}

@@ -170,15 +170,17 @@ func (p *opener) keepSegments(next func(error)) {
 			p.adoptWalk(g, p.walks[i], kept)
 		}
 		// The next start may trust the indexes below the recovery point, so no crash may tear them.
-		g.swapsIndexes = l.segments.after(g) != nil && l.segmentEnd(g) <= p.o.RecoveryPoint
-		written := func(err error) { g.swapsIndexes = false; next(err) }
+		write := rewriteFile
+		if l.segments.after(g) != nil && l.segmentEnd(g) <= p.o.RecoveryPoint {
+			write = WriteFileAtomic
+		}
 		switch {
 		case kept.BuildsIndex:
-			l.buildIndex(g, written)
+			l.buildIndex(g, write, next)
 		case kept.WritesIndex:
-			l.writeIndexes(g, written)
+			l.writeIndexes(g, write, next)
 		default:
-			written(nil)
+			next(nil)
 		}
 	}, next)
 }

@@ -646,7 +646,7 @@ func TestRebuiltIndexIsDiscardedAfterATruncation(t *testing.T) {
 	r := newRotting(t, 1, 30)
 	g := r.l.segments.first()
 	err := r.await("the rebuild", func(done func(error)) {
-		r.l.buildIndex(g, done)
+		r.l.buildIndex(g, rewriteFile, done)
 		r.l.TruncateTo(r.good[1].BaseOffset(), func(error) {})
 	})
 	r.wait()

@@ -72,7 +72,7 @@ func (r *replacement) persist(done func(error)) {
 	made.seal()
 	steps(r.step(done),
 		made.file.Sync,
-		func(next func(error)) { l.writeIndexesAs(made, cleanedSuffix, next) },
+		func(next func(error)) { l.writeIndexesAs(made, cleanedSuffix, rewriteFile, next) },
 		func(next func(error)) {
 			if len(made.aborted.entries) == 0 {
 				next(nil)

@@ -93,7 +93,7 @@ func (r *roller) syncSealed(g *segment, done func(error)) {
 	}
 	steps(done,
 		func(next func(error)) { l.syncer.syncSegment(g, next) },
-		func(next func(error)) { l.writeIndexes(g, next) },
+		func(next func(error)) { l.writeIndexes(g, rewriteFile, next) },
 		func(next func(error)) { l.rewriteAborted(g, next) })
 }
 
@@ -157,16 +157,12 @@ func (l *Log) dropOldIndexes() {
 }
 
 // writeIndexes writes a segment's index files.
-func (l *Log) writeIndexes(g *segment, done func(error)) {
-	l.writeIndexesAs(g, "", func(err error) { g.stored = err == nil; done(err) })
+func (l *Log) writeIndexes(g *segment, write fileWriter, done func(error)) {
+	l.writeIndexesAs(g, "", write, func(err error) { g.stored = err == nil; done(err) })
 }
 
 // writeIndexesAs writes them under names that have another suffix behind their own.
-func (l *Log) writeIndexesAs(g *segment, suffix string, done func(error)) {
-	writeFile := rewriteFile
-	if g.swapsIndexes {
-		writeFile = WriteFileAtomic
-	}
+func (l *Log) writeIndexesAs(g *segment, suffix string, writeFile fileWriter, done func(error)) {
 	write := func(own string, sum *uint32, content []byte, next func(error)) {
 		*sum = checksum(content)
 		writeFile(l.env.Disk, l.pathOf(g.base, own, suffix), content, next)

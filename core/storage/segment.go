@@ -68,9 +68,6 @@ type segment struct {
 
 	seen sighting // by local retention
 
-	// swapsIndexes makes a write replace the index files atomically. Only a recovery sets it.
-	swapsIndexes bool
-
 	// See indexmemory.go.
 	countedIn   *indexMemory // nil: its indexes are not counted
 	countedAt   int

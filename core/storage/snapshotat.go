@@ -68,6 +68,7 @@ func (s *snapshotLookup) derive(done func(error)) {
 			done(err)
 			return
 		}
+		l.rebuilder.recall(&p, s.offset)
 		s.content = marshalSnapshot(p.sorted())
 		steps(done,
 			func(next func(error)) { l.snapshots.write(s.offset, s.content, next) },

@@ -286,7 +286,7 @@ func (t *truncator) cutSealed(c *cut, done func(error)) {
 		func(next func(error)) { t.findEnd(c, next) },
 		func(next func(error)) { file.Truncate(g.size, next) },
 		func(next func(error)) { file.Sync(next) },
-		func(next func(error)) { g.seal(); l.writeIndexes(g, next) })
+		func(next func(error)) { g.seal(); l.writeIndexes(g, rewriteFile, next) })
 }
 
 // findEnd makes a segment end with the last batch below the cut.
