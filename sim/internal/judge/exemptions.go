@@ -100,7 +100,7 @@ var exemptions = [numWaivers]WaiverRow{
 		Name: "file-corrupt", Promise: "P5", Checkers: []ID{I7, I8, I21, I25, I26},
 		Text: "a segment of a log that a fault has corrupted fails its checksums or is suspected " +
 			"by its broker, or a crash tore a producer snapshot: nothing is rebuilt from that " +
-			"file or compared with it",
+			"file or compared with it, and a copy of truncated records omits a corrupt batch",
 		Scope: "that file, and open transactions whose records have all left the log",
 	},
 	FileDamaged: {
