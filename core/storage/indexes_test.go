@@ -32,22 +32,37 @@ func TestIndexesOfACleanLogThatLostWholeBatchesAreRebuilt(t *testing.T) {
 	l.checkDerived()
 }
 
-// Retention took a producer's last batch, and a truncation took the second of its markers.
+// The replay misses the batch at offset 2, and a truncation takes the marker at offset 4. The
+// producer's clock is ahead.
 func TestRecallKeepsWhatTheRemainingMarkerSays(t *testing.T) {
 	marker := func(offset int64, coordinatorEpoch int32) record.Batch {
 		b := record.BuildMarker(7, 0, record.Marker{CoordinatorEpoch: coordinatorEpoch}, 100+offset)
 		b.SetBaseOffset(offset)
 		return b
 	}
-	before := producers{states: map[int64]*ProducerState{}}
-	before.update(producerBatch(0, 0, 1, 10, 100, 7, 0, 0))
-	before.update(marker(1, 3))
-	before.update(marker(2, 4))
-	after := producers{states: map[int64]*ProducerState{}}
-	after.update(marker(1, 3))
-	after.recall(knownBelow(before.sorted(), 0, 2), 1)
-	if p := after.get(7); p.LastSequence() != 0 || p.CoordinatorEpoch != 3 || p.LastTimestamp != 101 {
-		t.Errorf("got %+v", p)
+	history := []record.Batch{
+		producerBatch(0, 0, 1, 10, 200, 7, 0, 0), marker(1, 2),
+		producerBatch(2, 0, 1, 10, 202, 7, 0, 1), marker(3, 3), marker(4, 4),
+	}
+	replayOf := func(offsets ...int64) *producers {
+		s := &producers{states: map[int64]*ProducerState{}}
+		s.replayed.markers = map[int64]int64{}
+		for _, at := range offsets {
+			s.replay(history[at])
+		}
+		return s
+	}
+	for _, c := range []struct {
+		replayed []int64
+		cut      int
+	}{{[]int64{3}, 4}, {[]int64{0, 1, 3}, 4}, {[]int64{1}, 3}, {[]int64{0, 1}, 3}} {
+		all := []int64{0, 1, 2, 3, 4}
+		want, after := replayOf(all[:c.cut]...).get(7), replayOf(c.replayed...)
+		after.recall(knownBelow(replayOf(all...).sorted(), 0, int64(c.cut)), 3)
+		if p := after.get(7); p.LastSequence() != 1 || p.LastTimestamp != want.LastTimestamp ||
+			p.CoordinatorEpoch != want.CoordinatorEpoch {
+			t.Errorf("%v: got %+v, want %+v", c, p, want)
+		}
 	}
 }
 

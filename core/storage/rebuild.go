@@ -117,6 +117,7 @@ func (u *rebuilder) adopt(p producers) {
 func (u *rebuilder) load(start, upTo int64, aborted func(AbortedTxn), done func(producers, error)) {
 	l := u.log
 	p := producers{states: map[int64]*ProducerState{}}
+	p.replayed.markers = map[int64]int64{}
 	u.beginReplay(&p, start, func(err error) {
 		if err != nil {
 			done(p, err)
@@ -127,7 +128,7 @@ func (u *rebuilder) load(start, upTo int64, aborted func(AbortedTxn), done func(
 			p.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
 		}
 		visit := func(b record.Batch) {
-			t, ok := p.update(b)
+			t, ok := p.replay(b)
 			if ok && aborted != nil {
 				aborted(t)
 			}

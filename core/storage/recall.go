@@ -3,6 +3,8 @@ package storage
 import (
 	"math"
 	"slices"
+
+	"github.com/lockstep/lockstep/core/record"
 )
 
 // recall completes a replay up to an offset with the states in memory. A replay does not notice a
@@ -14,6 +16,14 @@ func (u *rebuilder) recall(p *producers, upTo int64) {
 		known = knownBelow(slices.Clone(u.remembered), 0, upTo)
 	}
 	p.recall(known, max(l.segments.first().base, l.logStart, p.replayed.skippedTo))
+}
+
+// replay is update for a batch on disk. It notes what recall needs.
+func (s *producers) replay(b record.Batch) (AbortedTxn, bool) {
+	if b.IsControl() {
+		s.replayed.markers[b.ProducerID()] = b.BaseOffset()
+	}
+	return s.update(b)
 }
 
 // knownBelow is what is still true of producers when a log is cut at an offset. The states have seen
@@ -54,9 +64,11 @@ func (s *producers) recall(known []ProducerState, start int64) {
 			s.load(known[i : i+1])
 		case p.Epoch <= k.Epoch && p.lastOffset() < last:
 			k.TxnFirstOffset = p.TxnFirstOffset
-			if p.Epoch == k.Epoch && p.CoordinatorEpoch >= 0 && p.count == 0 { // it has a marker
+			if at, hasMarker := s.replayed.markers[k.ProducerID]; hasMarker {
 				k.CoordinatorEpoch = p.CoordinatorEpoch
-				k.LastTimestamp = max(k.LastTimestamp, p.LastTimestamp)
+				if at > last {
+					k.LastTimestamp = p.LastTimestamp
+				}
 			}
 			s.states[k.ProducerID] = k
 		}

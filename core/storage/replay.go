@@ -19,6 +19,8 @@ type replay struct {
 	from      int64
 	skippedTo int64        // an offset after all corrupt batches that it has skipped; 0: none
 	aborted   []AbortedTxn // that it has met, if the log's states were incomplete
+
+	markers map[int64]int64 // by producer id: the offset of the last marker that it has met
 }
 
 func (r *replay) isComplete() bool { return r.skippedTo == 0 }
@@ -183,7 +185,7 @@ func (u *rebuilder) onReplayed(r *replay, upTo int64) (stale []*segment) {
 		}
 		x.backoff = 0
 	}
-	x.is, r.aborted = !r.isComplete(), nil
+	x.is, r.aborted, r.markers = !r.isComplete(), nil, nil
 	u.replayAfterRepair()
 	return stale
 }
