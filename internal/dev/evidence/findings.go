@@ -109,27 +109,41 @@ func sumUp(all []finding) string {
 	return text
 }
 
-// findingTable has one row for the failures of a step that have the same text and state.
+// findingTable has one row for the failures that have the same text and state. Open ones come
+// first, and then the bugs of the broker.
 func findingTable(all []finding) string {
 	if len(all) == 0 {
 		return "There were none.\n"
 	}
-	type row struct{ step, cells string }
-	var rows []row
-	cases := map[row][]string{}
-	for _, f := range all {
-		r := row{f.step, f.cells()}
-		if cases[r] == nil {
-			rows = append(rows, r)
+	byRank := func(a, b finding) int { return a.rank() - b.rank() }
+	var rows []string
+	foundBy := map[string][]string{}
+	lastStep := map[string]string{}
+	for _, f := range slices.SortedStableFunc(slices.Values(all), byRank) {
+		row, name := f.cells(), f.which
+		if foundBy[row] == nil {
+			rows = append(rows, row)
 		}
-		cases[r] = append(cases[r], f.which)
+		if lastStep[row] != f.step || name == "" {
+			name = strings.TrimSpace(f.step + " " + name)
+		}
+		foundBy[row], lastStep[row] = append(foundBy[row], name), f.step
 	}
 	text := "| Found by | Fault of | What happened | State |\n|---|---|---|---|\n"
-	for _, r := range rows {
-		foundBy := strings.TrimRight(r.step+" "+strings.Join(cases[r], ", "), ", ")
-		text += fmt.Sprintf("| %s | %s |\n", foundBy, r.cells)
+	for _, row := range rows {
+		text += fmt.Sprintf("| %s | %s |\n", strings.Join(foundBy[row], ", "), row)
 	}
 	return text
+}
+
+func (f finding) rank() int {
+	switch {
+	case !f.isFixed:
+		return 0
+	case f.In != inCheck:
+		return 1
+	}
+	return 2
 }
 
 // cells returns the last three cells of the finding's row.

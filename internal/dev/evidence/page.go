@@ -48,7 +48,7 @@ func (r *record) unfinished() string {
 // table has a row for each title of a question's steps.
 func (r *record) table(plan []step, q question) string {
 	var rows []step
-	results := map[string][]*result{}
+	entries := map[string][]*entry{}
 	for _, e := range r.Steps {
 		i := slices.IndexFunc(plan, func(s step) bool { return s.name == e.Name })
 		s := step{title: e.Name, command: e.Command} // a step that the plan has lost
@@ -58,17 +58,38 @@ func (r *record) table(plan []step, q question) string {
 		if s.title = cmp.Or(s.title, s.name); s.question != q {
 			continue
 		}
-		if results[s.title] == nil {
+		if entries[s.title] == nil {
 			rows = append(rows, s)
 		}
-		results[s.title] = append(results[s.title], e.counted())
+		entries[s.title] = append(entries[s.title], e)
 	}
 	text := "| Check | Result | Command |\n|---|---|---|\n"
 	for _, s := range rows {
 		text += fmt.Sprintf("| %s | %s | `%s` |\n",
-			s.title, plain.Replace(cell(results[s.title])), cmp.Or(s.example, s.command))
+			s.title, r.resultOf(entries[s.title]), cmp.Or(s.example, s.command))
 	}
 	return text
+}
+
+// resultOf is a row's results, with the state of their failures and the marks of their builds.
+func (r *record) resultOf(entries []*entry) string {
+	var results []*result
+	var found []finding
+	var marks []string
+	for _, e := range entries {
+		results = append(results, e.counted())
+		if len(e.Failures) > 0 {
+			found = append(found, e.findings(e.Name)...)
+		}
+		if m := r.markOf(e.counted().Build); m != "" && !slices.Contains(marks, m) {
+			marks = append(marks, m)
+		}
+	}
+	text := plain.Replace(cell(results))
+	if len(found) > 0 && !slices.ContainsFunc(found, func(f finding) bool { return !f.isFixed }) {
+		text += " ([fixed](#the-failures) after this run)"
+	}
+	return strings.Join(append([]string{text}, marks...), " ")
 }
 
 // cell describes the results of one row. Several are parts of the seeds.
@@ -92,36 +113,6 @@ func cell(results []*result) string {
 		return strings.Join(others, "; ")
 	}
 	return strings.Join(append([]string{sum.String()}, others...), "; others ")
-}
-
-// builds says which steps ran on which build and machine.
-func (r *record) builds() string {
-	var builds, machines []string
-	steps := map[string][]string{}
-	for _, e := range r.Steps {
-		counted := e.counted()
-		if counted.Build == "" {
-			continue
-		}
-		if steps[counted.Build] == nil {
-			builds = append(builds, counted.Build)
-		}
-		steps[counted.Build] = append(steps[counted.Build], kindOf(e.Name))
-		if !slices.Contains(machines, counted.Hardware) {
-			machines = append(machines, counted.Hardware)
-		}
-	}
-	if len(builds) == 0 {
-		return "No check has run yet."
-	}
-	// The build with the most kinds of step needs no list.
-	kinds := func(build string) []string { return slices.Compact(slices.Clone(steps[build])) }
-	slices.SortStableFunc(builds, func(a, b string) int { return len(kinds(b)) - len(kinds(a)) })
-	text := fmt.Sprintf("The results are of build %s, on %s.", builds[0], strings.Join(machines, ", or "))
-	for _, build := range builds[1:] {
-		text += fmt.Sprintf(" These steps are of build %s: %s.", build, strings.Join(kinds(build), ", "))
-	}
-	return text
 }
 
 // earlierSeeds accounts for the seeds that a later build has replaced in the tables.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"flag"
+	"strings"
 	"testing"
 
 	"github.com/lockstep/lockstep/internal/testkit/recorded"
@@ -40,4 +41,29 @@ func TestFailuresWithOneCauseShareARowAndEarlierSeedsAreCounted(t *testing.T) {
 	}
 	expect(t, r.page(plan), nil, nil,
 		"| seeds 7, 8 | the broker | A loss. | **open** |", "includes 2,000 other seeds")
+}
+
+func TestOpenFailuresAndBugsOfTheBrokerComeFirst(t *testing.T) {
+	of := func(step, seed string, in place, isFixed bool) finding {
+		return finding{label: label{in, "Text."}, step: step, which: seed, isFixed: isFixed}
+	}
+	got := findingTable([]finding{
+		of("seeds", "1", inCheck, true), of("seeds", "2", inBroker, true),
+		of("seeds", "3", inCheck, false), of("safe-seeds", "1", inCheck, true),
+	})
+	expect(t, got, nil, nil, "| seeds 3 | the check | Text. | **open** |\n"+
+		"| seeds 2 | the broker | Text. | fixed |\n"+
+		"| seeds 1, safe-seeds 1 | the check | Text. | fixed |\n")
+}
+
+func TestARowSaysThatItsFailuresAreFixedOnlyAfterTheirReplay(t *testing.T) {
+	r := newRecord("a", fullPlan("a"))
+	e := r.Steps[0]
+	e.result = result{Outcome: failed, Failures: []failure{{Case: "7"}}, Build: "a"}
+	for _, e.Replay = range []*result{nil, &e.result, {Outcome: passed, Build: "b"}} {
+		isFixed := e.Replay != nil && e.Replay.Outcome == passed
+		if got := r.resultOf(r.Steps[:1]); strings.Contains(got, "fixed") != isFixed {
+			t.Errorf("with the replay %+v, the row is %q", e.Replay, got)
+		}
+	}
 }

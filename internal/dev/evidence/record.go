@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -174,7 +175,8 @@ func (r *record) summary() string {
 	for _, o := range []outcome{passed, failed, cutOff, skipped, pending} {
 		counts = append(counts, fmt.Sprint(r.count(o), " ", o))
 	}
-	return fmt.Sprintf("%d steps: %s. %s", len(r.Steps), strings.Join(counts, ", "), r.builds())
+	return fmt.Sprintf("%d steps: %s. Builds: %s.",
+		len(r.Steps), strings.Join(counts, ", "), cmp.Or(strings.Join(r.allBuilds(), ", "), "none"))
 }
 
 // store saves one step, and keeps what other calls have saved meanwhile.

@@ -100,7 +100,7 @@ func TestAFailureStaysOnRecordNextToItsReplay(t *testing.T) {
 	expect(t, page, err, errFailed, "0 passed, 2 failed")
 	page, err = run(t.Context(), options{replay: true})
 	expect(t, page, err, nil, "0 passed, 2 failed", "passed: 1 of 1 cases pass",
-		"| whole | passed |", "| seeds-1 | 8 passed, 1 failed, 0 inconclusive |",
+		"| whole | passed |", "| seeds-1 | 8 passed, 1 failed, 0 inconclusive ([fixed](",
 		"| whole | not examined | exit status 1 | fixed |", "Not examined yet: 2, fixed")
 	var r record
 	expect(t, "", recorded.Read(recordFile, &r), nil)
@@ -129,8 +129,8 @@ func TestChecksOfTheCoreRunAgainOnALaterCommitAndKeepTheirFailures(t *testing.T)
 	expect(t, page, err, nil)
 	page, err = run(t.Context(), options{again: true})
 	expect(t, page, err, nil, "| seeds-1 | 9 passed, 0 failed", "| seeds 7 |",
-		"The results are of build "+first,
-		"These steps are of build "+shell(t, "git rev-parse HEAD")[:8]+": seeds.")
+		"The results are of build "+shell(t, "git rev-parse HEAD")[:8], "| passed † |",
+		"Those with † are of the earlier build "+first)
 }
 
 func TestAReplayThatIsCutOffEndsTheFailure(t *testing.T) {
