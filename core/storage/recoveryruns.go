@@ -38,7 +38,7 @@ func (r *logReader) readTail(next func(error)) {
 		tail.FollowsGap = recovery.Offset(s.From) > tail.End
 		tail.End = recovery.Offset(s.To)
 		l.recent.pushRecovered(s, g)
-		g.addSpan(s, l.config.IndexIntervalBytes)
+		g.addTailSpan(s)
 		return true
 	}
 	steps(next,

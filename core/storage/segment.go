@@ -122,6 +122,11 @@ func (s *segment) addSpan(span *Span, interval int32) {
 	s.size, s.since, s.isTimeGuessed = span.End, int64(interval)+1, true
 }
 
+// addTailSpan is addSpan after the last entry of an existing offset index, and adds none for a
+// valid batch. The time index may already end with a later batch, so it could not take the matching
+// entry. A truncation needs that; see thinIndex.
+func (s *segment) addTailSpan(span *Span) { s.addSpan(span, math.MaxInt32) }
+
 // guessTime gives a segment with invalid spans a last timestamp that is late enough for them. So
 // retention keeps the segment, and a search by timestamp does not skip them. The guess gets the
 // offset after the segment, by which the next start recognizes it: see suspectGuessedTimes.

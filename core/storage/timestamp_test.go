@@ -101,3 +101,35 @@ func TestLookupsThatWaitForAMoveLeaveTheDirectoryToOthers(t *testing.T) {
 		t.Errorf("%d lookups have ended after the move", ended)
 	}
 }
+
+// The log's index is sparser than its configuration, as after a thinning or a change of that. A
+// clean start or an earlier truncation has read its tail.
+func TestATruncationKeepsTheLargestTimestampOfASparseIndex(t *testing.T) {
+	timestamps := []int64{10, 80, 20, 30, 40, 90, 50}
+	readers := map[string]func(*node, *Log) *Log{
+		"start": (*node).reopen,
+		"truncation": func(n *node, l *Log) *Log {
+			n.roll(l)
+			l.recent.releaseAll()
+			n.must("truncate", func(done func(error)) { l.TruncateTo(6, done) })
+			return l
+		},
+	}
+	for name, readTail := range readers {
+		for cut := int64(2); cut < 6; cut++ {
+			n := newNode(t, 1)
+			l := n.open(n.options(DefaultLogConfig()))
+			for _, timestamp := range timestamps {
+				n.append(l, producerBatch(0, 0, 1, 10, timestamp, -1, -1, -1), 0)
+			}
+			l.config.IndexIntervalBytes = 0
+			l = readTail(n, l)
+			l.recent.releaseAll() // the truncation must rely on the indexes
+			n.must("truncate", func(done func(error)) { l.TruncateTo(cut, done) })
+			l.SetHighWatermark(cut)
+			if got := l.segments.first().maxTimestamp; got != 80 || n.search(l, 70) != 1 {
+				t.Errorf("after a %s and a cut at %d, the largest timestamp is %d", name, cut, got)
+			}
+		}
+	}
+}

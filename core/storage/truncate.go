@@ -319,7 +319,7 @@ func (t *truncator) findEnd(c *cut, done func(error)) {
 	visit := func(s *Span) bool {
 		isBelow := s.To <= offset || s.Kind != SpanValid && s.From < offset
 		if isBelow {
-			made.addSpan(s, l.config.IndexIntervalBytes)
+			made.addTailSpan(s)
 		}
 		return isBelow
 	}
