@@ -141,6 +141,14 @@ func (c *Controller) isAway(a absence) bool {
 	return c.env.Loop.Now() < a.until && b != nil && (b.Fenced || a.isOwn() && b.Epoch == a.epoch)
 }
 
+// isPresumedDown reports whether this controller has acted on a broker's crash or silence. Such a
+// broker is still active if it keeps a last in-sync replica.
+func (c *Controller) isPresumedDown(id int32) bool {
+	return slices.ContainsFunc(c.failover.absences, func(a absence) bool {
+		return a.id == id && a.isOwn() && c.isAway(a)
+	})
+}
+
 func (c *Controller) hasActedOn(k *contact) bool {
 	return slices.ContainsFunc(c.failover.absences, func(a absence) bool {
 		return a.id == k.id && a.epoch == k.epoch && a.isOwn()

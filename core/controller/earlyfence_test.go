@@ -326,3 +326,17 @@ func TestEarlyRestartCountsAsAnUncleanShutdown(t *testing.T) {
 	s.register(listening(1, 1))
 	s.expect("t", 2, []int32{2}, nil)
 }
+
+func TestANewPartitionDoesNotWaitForACrashedBrokerThatIsNotFencedYet(t *testing.T) {
+	s := newSite(t)
+	s.topic("single", 1)
+	s.kill(1)
+	s.topic("new", 1, 2, 3)
+	s.topic("alone", 1)
+	s.expectFenced()
+	s.expect("new", 2, []int32{2, 3}, nil)
+	s.expect("alone", 1, []int32{1}, nil)
+	s.beat(1) // it has proved alive
+	s.topic("later", 1, 2, 3)
+	s.expect("later", 1, []int32{1, 2, 3}, nil)
+}

@@ -258,7 +258,7 @@ func (c *Controller) checkAssignment(replicas, now []int32, factor int) *fault {
 }
 
 // newPartitions are the records of partitions from index first on. The ISR is the active replicas;
-// its first leads.
+// its first leads. A broker that is presumed down is in it only if no other can be.
 func (c *Controller) newPartitions(topicID [16]byte, first int32, replicas [][]int32, manual bool) ([]*metadata.PartitionRecord, *fault) {
 	out := make([]*metadata.PartitionRecord, len(replicas))
 	for n, ids := range replicas {
@@ -268,6 +268,9 @@ func (c *Controller) newPartitions(topicID [16]byte, first int32, replicas [][]i
 				return nil, refuse(kerr.InvalidReplicaAssignment, "all brokers of a partition are fenced or shutting down")
 			}
 			return nil, refuse(kerr.InvalidReplicationFactor, "all brokers are fenced or shutting down")
+		}
+		if running := slices.DeleteFunc(slices.Clone(isr), c.isPresumedDown); len(running) > 0 {
+			isr = running
 		}
 		out[n] = &metadata.PartitionRecord{
 			PartitionID: first + int32(n), TopicID: topicID, Replicas: ids, Isr: isr, Leader: isr[0],
