@@ -39,7 +39,7 @@ func main() {
 	pflag.BoolVar(&o.replay, "replay", false,
 		"run the failed cases on HEAD, and record that result next to the first one")
 	pflag.BoolVar(&o.again, "again", false,
-		"run the seeds and the enumerations again on HEAD, after a change of the core")
+		"run the same seeds and the enumerations again on HEAD, after a change of the core")
 	pflag.StringSliceVar(&o.scores, "score", nil,
 		"only measure these `scores` on HEAD, and add them to the record: blind, mechanical")
 	pflag.StringVar(&o.work, "work", filepath.Join(cache, "lockstep-evidence"),

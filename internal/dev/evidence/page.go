@@ -89,7 +89,22 @@ func (r *record) resultOf(entries []*entry) string {
 	if len(found) > 0 && !slices.ContainsFunc(found, func(f finding) bool { return !f.isFixed }) {
 		text += " ([fixed](#the-failures) after this run)"
 	}
+	if n := earlierFailures(entries); n > 0 {
+		text += fmt.Sprintf(". An earlier build [failed](#the-failures) %d of these seeds", n)
+	}
 	return strings.Join(append([]string{text}, marks...), " ")
+}
+
+// earlierFailures counts how often the seeds of some steps have failed before their last run.
+func earlierFailures(entries []*entry) (n int) {
+	for _, e := range entries {
+		for _, a := range e.Before {
+			if a.Seeds != nil && a.Command == e.Command {
+				n += a.Seeds.Failed
+			}
+		}
+	}
+	return n
 }
 
 // cell describes the results of one row. Several are parts of the seeds.
@@ -115,12 +130,14 @@ func cell(results []*result) string {
 	return strings.Join(append([]string{sum.String()}, others...), "; others ")
 }
 
-// earlierSeeds accounts for the seeds that a later build has replaced in the tables.
+// earlierSeeds accounts for the seeds of earlier builds that the tables do not have.
 func (r *record) earlierSeeds() string {
 	seeds := 0
 	for _, e := range r.Steps {
+		isCounted := map[string]bool{e.Command: true}
 		for _, a := range e.Before {
-			if a.Seeds != nil {
+			if a.Seeds != nil && !isCounted[a.Command] {
+				isCounted[a.Command] = true
 				seeds += a.Seeds.Passed + a.Seeds.Failed + a.Seeds.Inconclusive
 			}
 		}

@@ -67,3 +67,17 @@ func TestARowSaysThatItsFailuresAreFixedOnlyAfterTheirReplay(t *testing.T) {
 		}
 	}
 }
+
+func TestSeedsThatRunAgainCountOnceAndKeepTheirFailures(t *testing.T) {
+	r := newRecord("a", fullPlan("a"))
+	e, command := r.Steps[0], r.Steps[0].Command
+	e.result = result{Outcome: failed, Seeds: &seedCounts{Passed: 8, Failed: 2}}
+	e.Replay = &result{Outcome: passed}
+	if err := r.repeatOn("b", fullPlan("b"), nil); err != nil || e.Command != command {
+		t.Fatalf("the step runs %q, and ran %q: %v", e.Command, command, err)
+	}
+	expect(t, r.page(fullPlan("b")), nil, nil, "An earlier build [failed](#the-failures) 2 of these")
+	if got := r.earlierSeeds(); got != "" {
+		t.Errorf("the page counts them again: %s", got)
+	}
+}

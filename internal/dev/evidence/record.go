@@ -85,8 +85,10 @@ func newAttempt(commit string, s step) attempt {
 	return attempt{Commit: commit, Command: s.command, result: result{Outcome: pending}}
 }
 
-// repeatOn makes the steps that check the core run again on a later commit, with its seeds. The
-// named steps and the pending steps move to that commit too.
+// repeatOn makes the steps that check the core run again on a later commit, with the same seeds.
+// New seeds would find new failures, and no commit would be the last.
+//
+// The named steps and the pending steps move to that commit too.
 func (r *record) repeatOn(commit string, steps []step, named []string) error {
 	for _, e := range r.Steps {
 		i := slices.IndexFunc(steps, func(s step) bool { return s.name == e.Name })
@@ -102,7 +104,11 @@ func (r *record) repeatOn(commit string, steps []step, named []string) error {
 		if e.Outcome != pending {
 			e.Before = append(e.Before, e.attempt)
 		}
-		e.attempt = newAttempt(commit, steps[i])
+		s := steps[i]
+		if s.checksCore {
+			s.command = e.Command
+		}
+		e.attempt = newAttempt(commit, s)
 	}
 	return nil
 }
