@@ -325,6 +325,7 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 	slice := op.nextSlice()
 	err := p.readInto(slice, read, op.params.ReadCommitted)
 	switch {
+	case err == storage.ErrPending && p.wasEmpty(from, upTo) && !op.params.IsRepair():
 	case err == storage.ErrPending:
 		if read.MinOneBatch {
 			op.afterFirstRead = i + 1
@@ -360,6 +361,8 @@ func (op *delayedFetch) readDisk(i int, p *Partition, read storage.ReadRequest) 
 	p.Read(read, op.params.ReadCommitted, func(got Records, err error) {
 		if errors.Is(err, ErrNotLoaded) {
 			err = nil // the segment has left the disk, and the next fetch waits for the store
+		} else if err == nil && got.Len == 0 && read.MinOneBatch && p.leaderEpoch == epoch {
+			p.noteEmptyRead(read.Offset, read.UpTo)
 		}
 		op.onRead(i, p, epoch, got, err)
 	})

@@ -19,7 +19,8 @@ type Partition struct {
 	role    Role
 	isNew   bool // it has no log yet, in no directory but perhaps one that failed since the start
 
-	readPass uint64 // Manager.readPass when a fetch last read records here
+	readPass  uint64 // Manager.readPass when a fetch last read records here
+	emptyRead emptyRead
 
 	reg            *metadata.Partition // the newest registration accepted; taken on once the log is open
 	leaderID       int32               // taken on; -1: none
