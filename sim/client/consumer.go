@@ -306,6 +306,12 @@ func (p *Position) isFetched(from int32) bool {
 	return p.phase == fetching && !p.asleep && p.source() == from && p.valid == p.part.leaderEpoch
 }
 
+// precedesGap reports whether the leader has no record between the position and its log's end.
+func (p *Position) precedesGap(leader int32, end int64) bool {
+	state := p.consumer.all.state
+	return state != nil && p.Offset < end && state.Model().EndsWithGap(leader, p.part.ID, p.Offset)
+}
+
 // unsettled says in which partition the consumer is not at the end; empty if it is in all.
 func (c *consumer) unsettled(cluster *cluster.Cluster) string {
 	for _, p := range c.Positions {
@@ -320,7 +326,7 @@ func (c *consumer) unsettled(cluster *cluster.Cluster) string {
 			return fmt.Sprintf("%s has no position in %s", c.Name, p.part.ID)
 		}
 		part := leader.Broker.Replicas().Partition(p.part.ID)
-		if end := part.HighWatermark(); p.Offset != end {
+		if end := part.HighWatermark(); p.Offset != end && !p.precedesGap(leader.ID, end) {
 			return fmt.Sprintf("%s is at %d in %s, which ends at %d", c.Name, p.Offset, p.part.ID, end)
 		}
 		if epoch := part.LeaderEpoch(); p.valid != epoch { // the end of another log may be as far

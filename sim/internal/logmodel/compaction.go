@@ -177,6 +177,15 @@ func (p *Partition) AreGone(from, to int64) bool {
 	return to <= p.Cleaned.To
 }
 
+// EndsWithGap reports whether compaction has left a node's log no batch from an offset on. The
+// cleaner keeps a log's last batch, so only the truncation after an unclean election does that.
+func (c *Cluster) EndsWithGap(node int32, id event.Partition, from int64) bool {
+	p := c.Intern(id)
+	r := c.Find(node, p)
+	return r != nil && len(p.Unclean) > 0 && from < p.Cleaned.To &&
+		!slices.ContainsFunc(r.Slots[r.SlotAt(from):], func(s Slot) bool { return !s.Gone })
+}
+
 // copiesGap reports whether the leader that a replica follows has nothing between the replica's end
 // and an offset. An unclean election may have made a leader of a log that was compacted, in place
 // of one that had other records there.

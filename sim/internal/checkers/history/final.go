@@ -375,7 +375,8 @@ func (h *History) checkAtEnd(i int, now scheduler.Instant) {
 	at := max(h.pollers[i].position, h.pollers[i].passed, 0)
 	waits := !h.uncommitted[i/len(h.partitions)] && log.LastStableOffset() < log.HighWatermark()
 	mayHang := waits && h.model.MayHangIn(h.model.Intern(id))
-	if at < log.LogEndOffset() && !h.ledger.Waives(judge.LV, judge.TransactionHangs, mayHang) {
+	isAtEnd := at >= log.LogEndOffset() || h.model.EndsWithGap(reg.Leader, id, at)
+	if !isAtEnd && !h.ledger.Waives(judge.LV, judge.TransactionHangs, mayHang) {
 		h.ledger.Compare(judge.LV).At(now).Fail("P9",
 			fmt.Sprintf("consumer %d was at that offset before %s", i/len(h.partitions),
 				judge.Seconds(now)),
