@@ -36,8 +36,17 @@ type finding struct {
 // findings returns all failures, also those of attempts that later ones have replaced.
 func (r *record) findings() (all []finding) {
 	for _, e := range r.Steps {
-		for _, a := range append(slices.Clone(e.Before), e.attempt) {
-			all = append(all, a.findings(e.Name)...)
+		all = append(all, findingsOf(e.Name, append(slices.Clone(e.Before), e.attempt))...)
+	}
+	return all
+}
+
+// findingsOf counts a case once if it has failed in several attempts. The last one gives its state.
+func findingsOf(stepName string, attempts []attempt) (all []finding) {
+	for _, a := range attempts {
+		for _, f := range a.findings(stepName) {
+			isSame := func(earlier finding) bool { return f.which != "" && earlier.which == f.which }
+			all = append(slices.DeleteFunc(all, isSame), f)
 		}
 	}
 	return all

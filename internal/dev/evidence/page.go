@@ -95,14 +95,11 @@ func (r *record) resultOf(entries []*entry) string {
 	return strings.Join(append([]string{text}, marks...), " ")
 }
 
-// earlierFailures counts how often the seeds of some steps have failed before their last run.
+// earlierFailures counts the seeds of some steps that have failed before their last run.
 func earlierFailures(entries []*entry) (n int) {
 	for _, e := range entries {
-		for _, a := range e.Before {
-			if a.Seeds != nil && a.Command == e.Command {
-				n += a.Seeds.Failed
-			}
-		}
+		isOther := func(a attempt) bool { return a.Seeds == nil || a.Command != e.Command }
+		n += len(findingsOf(e.Name, slices.DeleteFunc(slices.Clone(e.Before), isOther)))
 	}
 	return n
 }

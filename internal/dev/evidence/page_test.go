@@ -72,11 +72,14 @@ func TestSeedsThatRunAgainCountOnceAndKeepTheirFailures(t *testing.T) {
 	r := newRecord("a", fullPlan("a"))
 	e, command := r.Steps[0], r.Steps[0].Command
 	e.result = result{Outcome: failed, Seeds: &seedCounts{Passed: 8, Failed: 2}}
-	e.Replay = &result{Outcome: passed}
+	e.Failures = []failure{{Case: "7"}, {Case: "8"}}
+	e.Before = []attempt{e.attempt} // its replay has not passed
+	e.Replay = &result{Outcome: passed, Build: "b"}
 	if err := r.repeatOn("b", fullPlan("b"), nil); err != nil || e.Command != command {
 		t.Fatalf("the step runs %q, and ran %q: %v", e.Command, command, err)
 	}
-	expect(t, r.page(fullPlan("b")), nil, nil, "An earlier build [failed](#the-failures) 2 of these")
+	expect(t, r.page(fullPlan("b")), nil, nil,
+		"An earlier build [failed](#the-failures) 2 of these", "Not examined yet: 2, fixed")
 	if got := r.earlierSeeds(); got != "" {
 		t.Errorf("the page counts them again: %s", got)
 	}
