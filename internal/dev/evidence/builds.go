@@ -6,23 +6,29 @@ import (
 	"strings"
 )
 
-// allBuilds returns the builds of the counted results. The record's first one comes last, so that
-// the rows of the later build need no mark.
+// allBuilds returns the builds of the counted results. Earlier ones come last, so that the rows of
+// the latest build need no mark.
 func (r *record) allBuilds() []string {
-	var first, later []string
+	var earlier, later []string
 	for _, e := range r.Steps {
 		switch build := e.counted().Build; {
-		case build == "" || slices.Contains(later, build):
-		case r.beganOn(build):
-			first = []string{build}
+		case build == "" || slices.Contains(later, build) || slices.Contains(earlier, build):
+		case r.isEarlier(build):
+			earlier = append(earlier, build)
 		default:
 			later = append(later, build)
 		}
 	}
-	return append(later, first...)
+	return append(later, earlier...)
 }
 
-func (r *record) beganOn(build string) bool { return strings.HasPrefix(r.Commit, build) }
+// isEarlier reports whether a step has run again on another build after this one.
+func (r *record) isEarlier(build string) bool {
+	return slices.ContainsFunc(r.Steps, func(e *entry) bool {
+		return e.counted().Build != build &&
+			slices.ContainsFunc(e.Before, func(a attempt) bool { return a.Build == build })
+	})
+}
 
 // markOf returns the sign of a build's rows.
 func (r *record) markOf(build string) string {
@@ -44,7 +50,7 @@ func (r *record) builds() string {
 	text := fmt.Sprintf("The results are of build %s, on %s.",
 		builds[0], strings.Join(machines, ", or "))
 	for _, build := range builds[1:] {
-		if r.beganOn(build) {
+		if r.isEarlier(build) {
 			text += fmt.Sprintf(" Those with %s are of the earlier build %s, which lacks some fixes.",
 				r.markOf(build), build)
 		} else {
