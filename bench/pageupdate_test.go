@@ -56,7 +56,11 @@ func TestRunReplacesOnlyTheRowsThatAllTheirServersRan(t *testing.T) {
 		"| | resident memory | 7.0 MB | 7.0 MB | 1.00 × |",
 		"- b: `make bench BENCH=\"--before FILE --rows 'a b'\"` on here; go; Apache Kafka 9. Its rows: startup.",
 	}
-	got := changedLines(t, r)
+	// The line of the row's former build changes too, if it has listed that row.
+	got := slices.DeleteFunc(changedLines(t, r), func(line string) bool {
+		_, rows, isBuild := strings.Cut(line, " Its rows: ")
+		return isBuild && !strings.Contains(rows, startupRow)
+	})
 	if !regexp.MustCompile(`^\| Measured on .*\bb\b`).MatchString(got[0]) || !slices.Equal(got[1:], want) {
 		t.Errorf("the new lines are\n%s", strings.Join(got, "\n"))
 	}
