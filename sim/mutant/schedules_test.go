@@ -129,17 +129,15 @@ func TestEveryMutantHasASchedule(t *testing.T) {
 	}
 }
 
-// make mutants-replay replays all of tier A in one build.
-func TestEveryMutantOfTierASharesTheBuild(t *testing.T) {
-	tierA, err := Select(bank(t), nil, TierA)
-	if err != nil {
-		t.Fatal(err)
-	}
-	w := &Workshop{Root: "../.."}
-	_, merged := w.merge(tierA)
-	for _, m := range tierA {
+// A mutant with a build of its own makes mutants-replay compile the simulator once more. A new
+// name in the core can cause that, if the patch adds the same name.
+func TestEveryMutantSharesTheBuild(t *testing.T) {
+	w, all := &Workshop{Root: "../.."}, bank(t)
+	_, merged := w.merge(all)
+	for _, m := range all {
 		if !slices.Contains(merged, m) {
-			t.Errorf("%s needs a build of its own: let its patch change only function bodies", m.ID)
+			t.Errorf("%s needs a build of its own: let its patch change only function bodies, and "+
+				"add only unexported members whose names the package does not use", m.ID)
 		}
 	}
 }

@@ -37,6 +37,7 @@ func (s simulator) environment() []string {
 func (w *Workshop) BuildShared(ctx context.Context, mutants []*Mutant) (program string, err error) {
 	program = filepath.Join(w.Dir, sharedName)
 	w.tell("building the simulator")
+	mutants = w.withSuite(mutants)
 	if err = w.buildShared(ctx, program, mutants); err == nil || ctx.Err() != nil {
 		return program, err
 	}
@@ -53,6 +54,23 @@ func (w *Workshop) BuildShared(ctx context.Context, mutants []*Mutant) (program 
 		return program, err
 	}
 	return program, w.buildShared(ctx, program, nil)
+}
+
+// withSuite returns the whole suite for a selection of it, and other mutants as they are. All
+// selections then have the same build, which Go's cache keeps from one command to the next.
+func (w *Workshop) withSuite(chosen []*Mutant) []*Mutant {
+	suite, err := w.Bank()
+	if err != nil || len(chosen) == 0 {
+		return chosen
+	}
+	for _, m := range chosen {
+		i := slices.IndexFunc(suite, func(s *Mutant) bool { return s.ID == m.ID })
+		if i < 0 || m.outside {
+			return chosen
+		}
+		suite[i] = m // Run compares pointers
+	}
+	return suite
 }
 
 func (w *Workshop) buildShared(ctx context.Context, program string, mutants []*Mutant) error {

@@ -89,6 +89,18 @@ func TestSharedBuildOfTheSuiteRunsLikeSeparateBuilds(t *testing.T) {
 	}
 }
 
+func TestSelectionsOfTheSuiteHaveTheSameBuild(t *testing.T) {
+	w, all := &Workshop{Root: "../.."}, bank(t)
+	built := w.withSuite(all[1:2])
+	if len(built) != len(all) || built[1] != all[1] {
+		t.Errorf("%d of %d mutants, or not the chosen one", len(built), len(all))
+	}
+	changed := &Mutant{ID: all[0].ID, outside: true}
+	if built := w.withSuite([]*Mutant{all[1], changed}); len(built) != 2 {
+		t.Errorf("a patch file shares its build with %d mutants", len(built)-1)
+	}
+}
+
 const tinyMain = `package main
 const two = 2
 func main() { println(1 / (two - sum())) }
