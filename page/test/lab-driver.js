@@ -28,7 +28,7 @@ export class Student {
     const context = await browser.newContext({
       viewport: laptop, reducedMotion: "reduce", ...options,
     });
-    context.setDefaultTimeout(120_000); // CI's machines may be busy
+    context.setDefaultTimeout(300_000); // an attack can take 15 s, and five times as long in CI
     if (init) await context.addInitScript(init);
     const student = new Student(await context.newPage());
     await student.tab.goto(address);
