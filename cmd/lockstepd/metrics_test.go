@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lockstep/lockstep/internal/base/release"
 	"github.com/lockstep/lockstep/internal/testkit/testcerts"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -52,10 +51,16 @@ func TestBrokersAreCountedOnceAlsoWhileOneIsDown(t *testing.T) {
 		})
 	}
 	awaitBrokers(nodes)
+	// The program's version has its commit, which a test binary does not know.
+	printed, err := daemonCommand(t, "--version").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	version := strings.TrimSpace(strings.TrimPrefix(string(printed), "lockstepd "))
 	for i, p := range nodes {
 		awaitMetric(t, p, fmt.Sprintf(`kafka_broker_info{address=%q,id="%d"}`, p.addr(), i+1), "1")
 		awaitMetric(t, p, "kafka_server_kafkaserver_brokerstate", "3")
-		awaitMetric(t, p, fmt.Sprintf("lockstep_build_info{version=%q}", release.Version()), "1")
+		awaitMetric(t, p, fmt.Sprintf("lockstep_build_info{version=%q}", version), "1")
 	}
 	nodes[2].terminate()
 	awaitBrokers(nodes[:2])
