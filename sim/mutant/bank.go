@@ -15,7 +15,7 @@
 // Patches that change function bodies share one build, in which LOCKSTEP_MUTANT selects the mutant.
 // A run there has the same digest as in a build with only that patch. Such a patch may also add
 // imports, declarations, and unexported fields and methods. A patch that changes a constant, a
-// table or a signature needs its own build, and cannot be of tier A.
+// table or a signature needs its own build, so it cannot be part of the suite.
 //
 // The score of a stored schedule (the column "of 5") is optimistic, because the same five seed
 // values chose the schedule. After a miss, removed code counts the seeds that passed its place.

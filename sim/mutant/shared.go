@@ -37,11 +37,11 @@ func (s simulator) environment() []string {
 func (w *Workshop) BuildShared(ctx context.Context, mutants []*Mutant) (program string, err error) {
 	program = filepath.Join(w.Dir, sharedName)
 	w.tell("building the simulator")
-	mutants = w.withSuite(mutants)
-	if err = w.buildShared(ctx, program, mutants); err == nil || ctx.Err() != nil {
+	if err = w.buildShared(ctx, program, w.withSuite(mutants)); err == nil || ctx.Err() != nil {
 		return program, err
 	}
-	// One mutant that does not compile must not stop the others. Its separate build reports it.
+	// One mutant that does not compile must not stop the others. If it was chosen, its separate
+	// build reports it.
 	checker, err := newTypeChecker(ctx, w)
 	if err != nil {
 		return "", err
