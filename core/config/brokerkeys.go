@@ -61,6 +61,12 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "controller.quota.window.size.seconds", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32, Doc: "Length of each sample for the quota controller_mutation_rate."},
 	{Name: CordonedLogDirs, Type: List, Default: "", Doc: "Comma-separated log directories that get no new partitions. *: all."},
 	{Name: "default.replication.factor", Type: Int, Default: "1", Min: 1, Max: math.MaxInt16, Doc: "Replication factor of a topic that is created without one."},
+	{
+		Name: KeyDefaults, Type: String, Default: DefaultsLockstep,
+		Values: []string{DefaultsLockstep, DefaultsKafka},
+		Doc: "kafka gives each key that is not set Apache Kafka's default and meaning, which can " +
+			"lose acknowledged records.",
+	},
 	{Name: "delegation.token.expiry.check.interval.ms", Type: Long, Default: "3600000", Min: 1, Max: anyLong, Doc: "Interval at which expired delegation tokens are deleted."},
 	{Name: "delegation.token.expiry.time.ms", Type: Long, Default: "86400000", Min: 1, Max: anyLong, Doc: "Time after which a delegation token expires unless it is renewed."},
 	{Name: "delegation.token.max.lifetime.ms", Type: Long, Default: "604800000", Min: 1, Max: anyLong, Doc: "Maximum lifetime of a delegation token, including renewals."},
@@ -180,11 +186,14 @@ var BrokerKeys = withTieredKeys([]Key{
 	},
 	{Name: "log.dirs", Type: List, Null: true, Doc: "Comma-separated log directories. A new partition goes to the one with the fewest partitions."},
 	{
-		Name: KeyVerifyFetches, Type: Boolean, Default: "false",
+		Name: KeyVerifyFetches, Type: Boolean, Default: "true", Kafka: "false",
 		Doc: "Whether the broker also validates the batches of the last 30 seconds that it reads " +
 			"for a consumer. It always validates older ones. true: no fetch uses sendfile.",
 	},
-	{Name: "log.flush.interval.messages", Type: Long, Default: "9223372036854775807", Min: 1, Max: anyLong, Doc: "Default for the topic config flush.messages."},
+	{
+		Name: "log.flush.interval.messages", Type: Long, Default: "1", Kafka: neverFlush,
+		Min: 1, Max: anyLong, Doc: "Default for the topic config flush.messages.",
+	},
 	{Name: "log.flush.interval.ms", Type: Long, Null: true, Doc: "Default for the topic config flush.ms."},
 	{Name: "log.flush.scheduler.interval.ms", Type: Long, Default: "9223372036854775807", Doc: "Default for log.flush.interval.ms."},
 	{Name: "log.index.interval.bytes", Type: Int, Default: "4096", Max: math.MaxInt32, Doc: "Default for the topic config index.interval.bytes."},
@@ -265,7 +274,10 @@ var BrokerKeys = withTieredKeys([]Key{
 		Doc: "Maximum number of partitions, and of topics, with series of their own in this " +
 			"node's /metrics. Totals always include all partitions.",
 	},
-	{Name: "min.insync.replicas", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32, Doc: "Default for the topic config min.insync.replicas."},
+	{
+		Name: "min.insync.replicas", Type: Int, Default: "2", Kafka: "1",
+		Min: 1, Max: math.MaxInt32, Doc: "Default for the topic config min.insync.replicas.",
+	},
 	{Name: "node.id", Type: Int, Default: "1", Min: 0, Max: math.MaxInt32, Doc: "Id of this node, unique in the cluster."},
 	{Name: "num.partitions", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32, Doc: "Number of partitions of a topic that is created without a count."},
 	{Name: "offset.metadata.max.bytes", Type: Int, Default: "4096", Max: math.MaxInt32, Doc: "Maximum size of the metadata in an offset commit."},
@@ -410,7 +422,7 @@ var BrokerKeys = withTieredKeys([]Key{
 			"election the first live replica, as Apache Kafka does.",
 	},
 	{
-		Name: "unclean.recovery.timeout.ms", Type: Long, Default: "300000",
+		Name: "unclean.recovery.timeout.ms", Type: Long, Default: "-1", Kafka: "300000",
 		Min: -1, Max: math.MaxInt64, Not: []int64{0},
 		Doc: "Time that the controller waits for absent replicas before it elects the most " +
 			"complete of the other logs. -1: until they return or an operator requests an " +

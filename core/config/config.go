@@ -94,6 +94,7 @@ type Config struct {
 	machine     string                      // the name of the machine, or stayHost
 	usesMachine bool                        // a listener is advertised under it
 
+	hasKafkaDefaults  bool
 	unknownPluginKeys []Property // without their values
 }
 
@@ -121,7 +122,7 @@ func (c *Config) Value(key string) (value string, ok bool) {
 	if k == nil || k.Null {
 		return "", false
 	}
-	return k.Default, true
+	return c.defaultOf(k), true
 }
 
 // The typed readers trust Parse to have checked each value.

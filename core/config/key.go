@@ -1,5 +1,5 @@
 // Package config is what server.properties and a topic's configs say, typed and checked: Kafka's
-// keys, Kafka's defaults, Kafka's synonyms.
+// keys and synonyms, with defaults that lose no record.
 package config
 
 import (
@@ -34,6 +34,7 @@ type Key struct {
 	Name    string
 	Type    Type
 	Default string // "" with Null: no default
+	Kafka   string // the default with defaults.profile=kafka; "" if it is the same
 	Null    bool
 	Min     int64    // for numbers; checked if Max >= Min and one of them is not 0
 	Max     int64    // for numbers

@@ -85,6 +85,7 @@ func (c *Config) set(p Property) (warning string, err error) {
 
 // derive fills the typed fields and checks what concerns several keys.
 func (c *Config) derive() error {
+	c.hasKafkaDefaults = c.values[KeyDefaults] == DefaultsKafka
 	c.deriveNumbers()
 	c.deriveGroups()
 	c.deriveTransactions()

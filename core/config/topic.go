@@ -70,7 +70,7 @@ func (c *Config) appendBrokerChain(chain []Entry, key string, dynamic Dynamic) [
 	}
 	for _, name := range names {
 		if k := DescribedBroker(name); k != nil && !k.Null {
-			chain = append(chain, Entry{name, k.Default, SourceDefault})
+			chain = append(chain, Entry{name, c.defaultOf(k), SourceDefault})
 		}
 	}
 	return chain
@@ -143,7 +143,7 @@ func (t TopicConfig) Value(key string) string {
 	k := FindTopic(key)
 	chain := t.appendChain(make([]Entry, 0, usualChain), k)
 	if len(chain) == 0 || chain[0].Source == SourceDefault {
-		return k.Default
+		return t.config.defaultOf(k)
 	}
 	for _, s := range k.Synonyms {
 		if s.Name == chain[0].Name && s.Factor != 1 && chain[0].Source != SourceTopic {

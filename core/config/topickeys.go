@@ -20,7 +20,12 @@ var TopicKeys = []Key{
 		Doc: "Whether share groups may use the topic as their dead-letter topic.",
 	},
 	{Name: "file.delete.delay.ms", Inert: true, Type: Long, Default: "60000", Max: anyLong, Doc: "How long a deleted segment's file stays.", Synonyms: same("log.segment.delete.delay.ms")},
-	{Name: "flush.messages", Type: Long, Default: "9223372036854775807", Min: 1, Max: anyLong, Doc: "Number of records after which the broker fsyncs the log. With 1 each batch is fsynced before it is acknowledged, for durability through a power loss.", Synonyms: same("log.flush.interval.messages")},
+	{
+		Name: "flush.messages", Type: Long, Default: "1", Kafka: neverFlush, Min: 1, Max: anyLong,
+		Doc: "Number of records after which the broker fsyncs the log. With 1 each batch is " +
+			"fsynced before it is acknowledged, for durability through a power loss.",
+		Synonyms: same("log.flush.interval.messages"),
+	},
 	{Name: "flush.ms", Type: Long, Default: "9223372036854775807", Max: anyLong, Doc: "Time after which the broker fsyncs the log.", Synonyms: []Synonym{{"log.flush.interval.ms", 1}, {"log.flush.scheduler.interval.ms", 1}}},
 	{Name: "follower.replication.throttled.replicas", Type: List, Default: "", Doc: "Followers to which follower.replication.throttled.rate applies while they are out of sync: PARTITION:BROKER,… or *."},
 	{Name: "index.interval.bytes", Type: Int, Default: "4096", Max: math.MaxInt32, Doc: "Bytes of log between two index entries.", Synonyms: same("log.index.interval.bytes")},
@@ -45,7 +50,12 @@ var TopicKeys = []Key{
 	{Name: "message.timestamp.type", Type: String, Default: "CreateTime", Values: []string{"CreateTime", "LogAppendTime"}, Doc: "CreateTime keeps the producer's timestamps; LogAppendTime replaces them with the broker's.", Synonyms: same("log.message.timestamp.type")},
 	{Name: "min.cleanable.dirty.ratio", Type: Double, Default: "0.5", Max: 1, Doc: "Uncompacted fraction of a log at which the log cleaner compacts it.", Synonyms: same("log.cleaner.min.cleanable.ratio")},
 	{Name: "min.compaction.lag.ms", Type: Long, Default: "0", Max: anyLong, Doc: "Minimum time that a record stays uncompacted.", Synonyms: same("log.cleaner.min.compaction.lag.ms")},
-	{Name: "min.insync.replicas", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32, Doc: "Minimum size of the ISR for a write with acks=all. Below it the leader returns NOT_ENOUGH_REPLICAS.", Synonyms: same("min.insync.replicas")},
+	{
+		Name: "min.insync.replicas", Type: Int, Default: "2", Kafka: "1", Min: 1, Max: math.MaxInt32,
+		Doc: "Minimum size of the ISR for a write with acks=all, and at most the number of " +
+			"replicas. Below it the leader returns NOT_ENOUGH_REPLICAS.",
+		Synonyms: same("min.insync.replicas"),
+	},
 	{Name: "preallocate", Inert: true, Type: Boolean, Default: "false", Doc: "Whether segment files are preallocated.", Synonyms: same("log.preallocate")},
 	{
 		Name: "remote.copy.lag.bytes", Type: Long, Default: "-1", Min: -1, Max: anyLong,

@@ -38,8 +38,9 @@ func (n *Node) Reconfigure() {
 }
 
 func (n *Node) configure() (err error) {
-	// A simulated cluster has Kafka's timing unless its schedule says otherwise.
+	// A simulated cluster has Kafka's defaults and timing unless its schedule says otherwise.
 	props := schedule.Properties([][2]string{
+		{config.KeyDefaults, config.DefaultsKafka},
 		{config.KeyFastFailover, "false"}, {config.KeySilence, "0"},
 		{config.KeyStalledTxnDisconnect, "0"},
 	})

@@ -151,7 +151,10 @@ func promisesOf(s *schedule.Schedule) check.Promises {
 		p.ClockAhead = min(p.ClockAhead, 2*most)
 	}
 	for _, t := range o.TopicPointers() {
-		p.Topics[t.Name] = check.Topic{RF: t.RF, MinISR: t.MinISR, Unclean: t.Unclean, FlushEveryAppend: t.FlushMessages == 1}
+		p.Topics[t.Name] = check.Topic{
+			RF: t.RF, MinISR: t.MinISR, Unclean: t.Unclean,
+			FlushEveryAppend: o.FlushesEveryAppend(t),
+		}
 	}
 	p.Default = defaultTopic(o)
 	for _, in := range s.Inputs {
@@ -163,7 +166,7 @@ func promisesOf(s *schedule.Schedule) check.Promises {
 // promiseRecovery adds how the nodes are configured to elect without an eligible replica.
 func promiseRecovery(p *check.Promises, o *schedule.Options) {
 	p.KafkaRule = o.Property(schedule.KeyRecoveryRule) == config.RuleKafka
-	ms, _ := strconv.ParseInt(o.Property(schedule.KeyRecoveryTimeout), 10, 64) // 0 if it is not set
+	ms, _ := strconv.ParseInt(o.Value(schedule.KeyRecoveryTimeout), 10, 64)
 	resume := o.Property(schedule.KeyResumeTimeout)
 	p.LimitsResume = resume != "" && resume != "-1"
 	p.RecoveryTimeout = time.Duration(ms) * time.Millisecond
@@ -173,16 +176,11 @@ func promiseRecovery(p *check.Promises, o *schedule.Options) {
 
 // defaultTopic is what the brokers' defaults promise of a topic that a client creates.
 func defaultTopic(o *schedule.Options) check.Topic {
-	number := func(key string, otherwise int) int {
-		if n, err := strconv.Atoi(o.Property(key)); err == nil {
-			return n
-		}
-		return otherwise
-	}
+	minISR, _ := strconv.Atoi(o.Value("min.insync.replicas"))
 	return check.Topic{
-		MinISR:           number("min.insync.replicas", 1),
+		MinISR:           minISR,
 		Unclean:          o.Property("unclean.leader.election.enable") == "true",
-		FlushEveryAppend: number("log.flush.interval.messages", 0) == 1,
+		FlushEveryAppend: o.FlushesEveryAppend(&schedule.TopicOptions{}),
 	}
 }
 

@@ -13,6 +13,14 @@ func (o *Options) HasJournal() bool {
 	return size != "" && size != "0"
 }
 
+// FlushesEveryAppend reports whether a topic has flush.messages=1, as its own value or by default.
+func (o *Options) FlushesEveryAppend(t *TopicOptions) bool {
+	if t.FlushMessages != 0 {
+		return t.FlushMessages == 1
+	}
+	return o.Value("log.flush.interval.messages") == "1"
+}
+
 // journal gives most seeds one. The small ones have a checkpoint after a few batches.
 func (d *drawing) journal(r *rand.Rand) {
 	if r.IntN(4) > 0 || d.variant.Model != "" {

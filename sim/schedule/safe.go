@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -12,6 +13,17 @@ import (
 // that property has Apache Kafka's rules.
 func (o *Options) HasCoordination() bool {
 	return strings.EqualFold(o.Property(config.KeyCoordination), "true")
+}
+
+// HasKafkaDefaults reports whether the keys that a schedule does not set have Apache Kafka's
+// defaults. They do unless it sets defaults.profile.
+func (o *Options) HasKafkaDefaults() bool {
+	return o.Property(config.KeyDefaults) != config.DefaultsLockstep
+}
+
+// Value is a broker key's property, or else its default in the schedule's profile.
+func (o *Options) Value(key string) string {
+	return cmp.Or(o.Property(key), config.FindBroker(key).DefaultFor(o.HasKafkaDefaults()))
 }
 
 // IsSafe reports whether the run may use no waiver of unsafe settings.
@@ -28,6 +40,7 @@ func (d *drawing) coordination(r *rand.Rand) {
 var safeProperties = []string{
 	KeyRecoveryRule + "=", KeyRecoveryTimeout + "=", "producer.id.expiration.ms=",
 	"unclean.leader.election.enable=", config.KeyCoordination + "=true",
+	config.KeyDefaults + "=" + config.DefaultsLockstep,
 	"default.replication.factor=3", "min.insync.replicas=2", "offsets.topic.replication.factor=3",
 	"transaction.state.log.replication.factor=3", "transaction.state.log.min.isr=2",
 	"share.coordinator.state.topic.replication.factor=3", "share.coordinator.state.topic.min.isr=2",
