@@ -185,6 +185,7 @@ func (l *lifecycle) registration() *kmsg.BrokerRegistrationRequest {
 	}
 	req.Features = append(b.supportedFeatures(),
 		kmsg.BrokerRegistrationRequestFeature{Name: controller.PromptRecovery})
+	req.Features = append(req.Features, replicationDefaults(b.cfg).Registered()...)
 	return req
 }
 

@@ -102,6 +102,7 @@ func (b *Broker) controllerConfig() controller.Config {
 		IsList:                   isListConfig,
 		ConfigDefault:            configDefault,
 	}
+	c.Defaults = replicationDefaults(b.cfg)
 	c.Tokens.Secret = b.cfg.TokenSecret()
 	c.Tokens.Most, c.Tokens.RenewFor, c.Tokens.Sweep = b.cfg.TokenTimes()
 	for _, v := range b.cfg.Voters {
@@ -111,6 +112,16 @@ func (b *Broker) controllerConfig() controller.Config {
 		c.LeaderRebalanceInterval = b.cfg.LeaderImbalanceCheck
 	}
 	return c
+}
+
+// replicationDefaults is nil for a node with Apache Kafka's defaults.
+func replicationDefaults(c *config.Config) *controller.Defaults {
+	if c.HasKafkaDefaults() {
+		return nil
+	}
+	d := &controller.Defaults{Voters: c.NumVoters(), IsBroker: c.Broker}
+	c.ReplicationValues(d.Set)
+	return d
 }
 
 // newFeatures are the levels that a new cluster starts with.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
@@ -78,19 +79,34 @@ func (n *node) origin(key string) string {
 	return cmp.Or(n.given[key], n.file+" (by default)")
 }
 
-// value is an obeyed key's, on which the nodes agree, or Kafka's default.
+// value is an obeyed key's, on which the nodes agree, or the model's default.
 func (a *answer) value(key string) string {
-	nodes := a.of(obeyed[key])
-	if len(nodes) == 0 {
-		nodes = []*node{{config: config.Default()}}
+	n := a.firstOf(obeyed[key])
+	value := n.value(key)
+	if n.derives(key) {
+		value = "1" // until deriveReplicas knows the brokers
 	}
-	value := nodes[0].value(key)
 	shown := value
 	if value == forever {
 		shown = "never"
 	}
-	a.use(key, shown, cmp.Or(nodes[0].given[key], "default"))
+	a.use(key, shown, cmp.Or(n.given[key], "default"))
 	return value
+}
+
+// firstOf is a node with a role, or one without a file.
+func (a *answer) firstOf(who role) *node {
+	if nodes := a.of(who); len(nodes) > 0 {
+		return nodes[0]
+	}
+	c, _, _ := config.Parse([]config.Property{a.profile}) // Read has chosen a valid value
+	return &node{config: c}
+}
+
+// derives reports whether the default of a key depends on the number of brokers.
+func (n *node) derives(key string) bool {
+	return strings.HasSuffix(key, ".replication.factor") && n.given[key] == "" &&
+		!n.config.HasKafkaDefaults()
 }
 
 // forever is how Kafka says that something never happens: its greatest number.

@@ -16,6 +16,8 @@ type File struct {
 
 // reader gathers what files say, and what to tell of them.
 type reader struct {
+	profile config.Property // defaults.profile, unless a file sets it
+
 	nodes    []*node
 	producer map[string]setting
 	topic    map[string]setting // the topic's own settings

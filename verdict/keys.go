@@ -31,6 +31,7 @@ var obeyed = map[string]role{
 	"broker.heartbeat.interval.ms":             brokers,
 	"broker.session.timeout.ms":                controllers,
 	"controller.quorum.fetch.timeout.ms":       controllers,
+	config.KeyDefaults:                         brokers,
 	config.KeyFastFailover:                     controllers,
 	config.KeyCoordination:                     brokers,
 	config.KeyPipelining:                       brokers,

@@ -31,7 +31,7 @@ var voterIDs = regexp.MustCompile(`^\d+@[^,]+(,\s*\d+@[^,]+)*$`)
 // readServer takes over what a server.properties says.
 func (r *reader) readServer(name string, props []config.Property) error {
 	n := &node{file: name, id: -1, given: map[string]string{}}
-	var taken []config.Property
+	taken := []config.Property{r.profile}
 	var errs []error
 	for _, p := range props {
 		if p.Key == "zookeeper.session.timeout.ms" {

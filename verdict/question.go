@@ -39,6 +39,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim/words"
 )
 
@@ -92,6 +93,7 @@ const Assumed = "assumed"
 
 // Reading is what became of a question.
 type Reading struct {
+	Model   string        `json:"model"`         // kafka or lockstepd: whose defaults the keys without a value have
 	Summary string        `json:"configuration"` // in a sentence
 	Setup   Setup         `json:"-"`
 	Away    time.Duration `json:"-"`
@@ -118,6 +120,10 @@ type Used struct {
 func Read(q *Question) (*Reading, error) {
 	r := &reader{producer: map[string]setting{}, topic: map[string]setting{}, idle: map[string]bool{}}
 	r.hasAcksFlag = q.Acks != ""
+	r.profile = config.Property{Key: config.KeyDefaults, Value: config.DefaultsKafka}
+	if q.ElectionRule == electionrule.Lockstepd {
+		r.profile.Value = config.DefaultsLockstep
+	}
 	var errs []error
 	for i, f := range q.Files {
 		same := 0
@@ -139,8 +145,8 @@ func Read(q *Question) (*Reading, error) {
 	}
 	a := &answer{reader: r, question: q, out: &Reading{client: r.client, ofTopic: len(r.topic) > 0}}
 	for _, step := range []func() error{
-		a.agree, a.readTopics, a.readMachines, a.readDistances, a.readTimes, a.readRule,
-		a.readFailover, a.readProducer, a.bound,
+		a.agree, a.readTopics, a.readMachines, a.deriveReplicas, a.readDistances, a.readTimes,
+		a.readRule, a.readFailover, a.readProducer, a.bound,
 	} {
 		if err := step(); err != nil {
 			return nil, err
@@ -172,6 +178,10 @@ func (a *answer) finish() {
 	}
 	for _, n := range a.nodes {
 		a.out.servers = append(a.out.servers, n.file)
+	}
+	a.out.Model = config.RuleKafka
+	if a.isLockstepd() {
+		a.out.Model = electionrule.Lockstepd
 	}
 	a.out.Summary, a.out.Inputs = a.out.Setup.summary(), a.inputs
 	a.out.Idle, a.out.Notes = slices.Sorted(maps.Keys(a.idle)), a.notes

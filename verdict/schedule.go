@@ -53,6 +53,9 @@ func (s *Setup) Schedule(t Trouble, away time.Duration, seed uint64) *schedule.S
 		o.Properties = append(o.Properties, config.KeyPipelining+"=true")
 	}
 	o.Properties = electionrule.With(o.Properties, s.ElectionRule)
+	if s.LockstepDefaults {
+		o.Properties = append(o.Properties, s.profile()...)
+	}
 	if s.Coordination {
 		o.Properties = append(o.Properties, config.KeyCoordination+"=true")
 	}
@@ -84,6 +87,17 @@ func (s *Setup) Schedule(t Trouble, away time.Duration, seed uint64) *schedule.S
 	return &schedule.Schedule{
 		Build: schedule.Build(), Scenario: "verdict/" + t.String(), Seed: seed, Options: o,
 		Faults: s.faults(t, &l, struck, at, away),
+	}
+}
+
+// profile is lockstepd's defaults, apart from those that the topics have as their own values.
+func (s *Setup) profile() []string {
+	return []string{
+		config.KeyDefaults + "=" + config.DefaultsLockstep,
+		config.KeyJournalBytes + "=" + config.DefaultJournalBytes,
+		"log.flush.interval.messages=" + forever,
+		fmt.Sprint("offsets.topic.replication.factor=", s.Offsets.RF),
+		fmt.Sprint("transaction.state.log.replication.factor=", s.State.RF),
 	}
 }
 

@@ -25,6 +25,8 @@ type Setup struct {
 	// Silence is the broker.silence.timeout.ms that applies with FastFailover; 0: none does.
 	Silence time.Duration
 
+	LockstepDefaults bool // defaults.profile=lockstep, with the journal
+
 	// RacksAreKnown says that brokers have a broker.rack. Else the controller places replicas as if
 	// there were no racks.
 	RacksAreKnown bool

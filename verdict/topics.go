@@ -68,6 +68,26 @@ func (a *answer) readTopics() error {
 	return nil
 }
 
+// deriveReplicas gives the topics without a replication factor lockstepd's default for the brokers.
+func (a *answer) deriveReplicas() error {
+	s, n := &a.out.Setup, a.firstOf(brokers)
+	s.LockstepDefaults = !n.config.HasKafkaDefaults()
+	topics := map[string]*Topic{
+		"default.replication.factor":               &s.Topic,
+		"offsets.topic.replication.factor":         &s.Offsets,
+		"transaction.state.log.replication.factor": &s.State,
+	}
+	for i := range a.out.Used {
+		if used := &a.out.Used[i]; topics[used.Key] != nil && n.derives(used.Key) {
+			t := topics[used.Key]
+			t.RF = min(int(n.config.ReplicationFactor(used.Key, s.brokers())), s.brokers())
+			t.MinISR = min(t.MinISR, t.RF)
+			used.Value = strconv.Itoa(t.RF)
+		}
+	}
+	return nil
+}
+
 // quietly is value, without telling of it once more.
 func (a *answer) quietly(key string) string {
 	told := len(a.out.Used)

@@ -267,7 +267,6 @@ func (o *options) ofNode(i int, overrides []config.Property) []config.Property {
 }
 
 func devProperties(o *options, i int, voters string) []config.Property {
-	factor := min(o.dev, 3)
 	var props []config.Property
 	set := func(key, format string, args ...any) {
 		props = append(props, config.Property{Key: key, Value: fmt.Sprintf(format, args...), Origin: "--dev"})
@@ -276,8 +275,6 @@ func devProperties(o *options, i int, voters string) []config.Property {
 	set("listeners", "PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", o.port+i, o.port+o.dev+i)
 	set("controller.quorum.voters", "%s", voters)
 	set("log.dirs", "lockstep-data/node-%d", i+1)
-	set("default.replication.factor", "%d", factor)
-	set("min.insync.replicas", "%d", max(1, factor-1))
 	set("broker.rack", "rack-%d", i+1)
 	set("http.listeners", "127.0.0.1:%d", o.port+2*o.dev+i)
 	for _, quick := range devTimeouts {

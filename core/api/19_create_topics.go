@@ -72,7 +72,8 @@ func (k *call) addConfigs(
 		return
 	}
 	asked := map[string][]kmsg.CreateTopicsRequestTopicConfig{}
-	var defaults []kmsg.CreateTopicsResponseTopicConfig // shared by the topics without configs
+	// The topics without configs share those of their replication factor.
+	defaults := map[int16][]kmsg.CreateTopicsResponseTopicConfig{}
 	add := func(i int) {
 		t := &resp.Topics[i]
 		switch {
@@ -81,12 +82,12 @@ func (k *call) addConfigs(
 			t.Configs, t.ConfigErrorCode = []kmsg.CreateTopicsResponseTopicConfig{}, kerr.TopicAuthorizationFailed.Code
 			t.NumPartitions, t.ReplicationFactor = -1, -1
 		case asked[t.Topic] != nil:
-			t.Configs = k.server.createdConfigs(asked[t.Topic])
+			t.Configs = k.server.createdConfigs(asked[t.Topic], t.ReplicationFactor)
 		default:
-			if defaults == nil {
-				defaults = k.server.createdConfigs(nil)
+			if defaults[t.ReplicationFactor] == nil {
+				defaults[t.ReplicationFactor] = k.server.createdConfigs(nil, t.ReplicationFactor)
 			}
-			t.Configs = defaults
+			t.Configs = defaults[t.ReplicationFactor]
 		}
 	}
 	k.pace.Aside(func() {
@@ -98,7 +99,9 @@ func (k *call) addConfigs(
 	}, func() { k.pace.Each(len(resp.Topics), add, done) })
 }
 
-func (s *Server) createdConfigs(asked []kmsg.CreateTopicsRequestTopicConfig) []kmsg.CreateTopicsResponseTopicConfig {
+func (s *Server) createdConfigs(
+	asked []kmsg.CreateTopicsRequestTopicConfig, replicas int16,
+) []kmsg.CreateTopicsResponseTopicConfig {
 	overrides := make(map[string]string, len(asked))
 	for i := range asked {
 		overrides[asked[i].Name] = *asked[i].Value // the controller refuses null
@@ -107,7 +110,7 @@ func (s *Server) createdConfigs(asked []kmsg.CreateTopicsRequestTopicConfig) []k
 	told := make([]kmsg.CreateTopicsResponseTopicConfig, 0, len(config.TopicKeys))
 	for i := range config.TopicKeys {
 		name := config.TopicKeys[i].Name
-		value := effective.Value(name)
+		value := s.describedValue(effective, name, func() int { return int(replicas) })
 		told = append(told, kmsg.CreateTopicsResponseTopicConfig{Name: name, Value: &value, Source: int8(sourceOf(effective.Told(name)))})
 	}
 	return told

@@ -177,13 +177,14 @@ func (d *describer) topic(s *Server) error {
 	if why := metadata.TopicNameFault(name); why != "" {
 		return fmt.Errorf("%s: %w", why, kerr.InvalidTopicException)
 	}
-	if s.Image().Topic(name) == nil {
+	t := s.Image().Topic(name)
+	if t == nil {
 		return kerr.UnknownTopicOrPartition
 	}
 	effective := s.TopicConfig(name)
 	for i := range config.TopicKeys {
 		if key := &config.TopicKeys[i]; d.wants(key.Name) {
-			value := effective.Value(key.Name)
+			value := s.describedValue(effective, key.Name, func() int { return mostReplicas(t) })
 			d.add(key, &value, effective.Told(key.Name), false)
 		}
 	}
@@ -222,6 +223,9 @@ func (d *describer) broker(s *Server) {
 		var value *string
 		if v, ok := s.Config.BrokerValue(key.Name, dynamic); ok {
 			v = key.Normal(v)
+			if slices.Contains(derivedKeys, key.Name) {
+				v = strconv.Itoa(int(s.Config.ReplicationFactor(key.Name, s.Image().NumBrokers())))
+			}
 			value = &v
 		}
 		d.add(key, value, config.Told(s.Config.BrokerChain(key.Name, dynamic), key.Name), !config.IsDynamic(key.Name))

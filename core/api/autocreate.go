@@ -94,6 +94,8 @@ func (s *Server) noteUncreated(resp *kmsg.CreateTopicsResponse) {
 				s.reportInternalTopic(name, err, why)
 			} else if len(s.uncreated) >= maxCreating || len(name) > longestTopicName {
 				continue
+			} else if err == kerr.InvalidReplicationFactor && s.derivesReplicas() {
+				s.reportUncreated(name, -1, why) // the client only sees an unknown topic
 			}
 			s.Env.Loop.AfterFunc(forwardPatience, func() { delete(s.uncreated, name) })
 		}
@@ -102,12 +104,18 @@ func (s *Server) noteUncreated(resp *kmsg.CreateTopicsResponse) {
 }
 
 // creatable is a topic as a broker asks for it: one of a coordinator as its keys say, any other
-// with the defaults.
+// with the values in the broker's file, or else with the controller's defaults.
 func (s *Server) creatable(name string) kmsg.CreateTopicsRequestTopic {
 	t := kmsg.NewCreateTopicsRequestTopic()
 	t.Topic, t.NumPartitions, t.ReplicationFactor = name, -1, -1
 	internal := s.internalTopic(name)
 	if internal == nil {
+		if s.Config.IsSet("num.partitions") {
+			t.NumPartitions = s.Config.NumPartitions
+		}
+		if s.Config.IsSet(keyDefaultReplicas) {
+			t.ReplicationFactor = s.Config.DefaultReplicationFactor
+		}
 		return t
 	}
 	t.NumPartitions, t.ReplicationFactor = internal.Partitions, internal.ReplicationFactor

@@ -165,6 +165,10 @@ func (f *forwarding) onDecoded(resp kmsg.Response, err error) {
 		f.again()
 		return
 	}
+	if err == nil && f.awaitsBrokers(resp) {
+		f.server.Env.Loop.AfterFunc(forwardBackoff, f.try)
+		return
+	}
 	f.done(resp, err)
 }
 

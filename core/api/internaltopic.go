@@ -5,18 +5,12 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
-	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // internalTopic returns how the broker creates a topic that it needs itself; nil for other topics.
 func (s *Server) internalTopic(name string) *config.InternalTopic {
-	if name != config.RemoteLogMetadata {
-		return s.Config.Internal(name)
-	}
-	brokers := 0
-	s.Image().Brokers(func(*metadata.Broker) bool { brokers++; return true })
-	return s.Config.RemoteMetadataTopic(brokers)
+	return s.Config.InternalAmong(s.Image().NumBrokers(), name)
 }
 
 // reportInternalTopic emits why an internal topic was not created. Clients only see that their
@@ -37,6 +31,10 @@ func (s *Server) reportInternalTopic(name string, err *kerr.Error, message strin
 	if err == kerr.InvalidReplicationFactor {
 		note += fmt.Sprintf(". %s is %d: start that many brokers, or lower it", key, factor)
 	}
+	s.reportUncreated(name, factor, note)
+}
+
+func (s *Server) reportUncreated(name string, factor int16, note string) {
 	s.Env.Event.Emit(&event.Event{
 		Kind: event.InternalTopicFailed, Peer: -1, Epoch: -1, Offset: -1,
 		Topic: name, Len: int64(factor), Note: note,

@@ -60,7 +60,10 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "controller.quota.window.num", Type: Int, Default: "11", Min: 1, Max: math.MaxInt32, Doc: "Number of samples for the quota controller_mutation_rate."},
 	{Name: "controller.quota.window.size.seconds", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32, Doc: "Length of each sample for the quota controller_mutation_rate."},
 	{Name: CordonedLogDirs, Type: List, Default: "", Doc: "Comma-separated log directories that get no new partitions. *: all."},
-	{Name: "default.replication.factor", Type: Int, Default: "1", Min: 1, Max: math.MaxInt16, Doc: "Replication factor of a topic that is created without one."},
+	{
+		Name: keyDefaultReplicas, Type: Int, Default: "3", Kafka: "1", Min: 1, Max: math.MaxInt16,
+		Doc: "Replication factor of a topic that is created without one." + fewerBrokers,
+	},
 	{
 		Name: KeyDefaults, Type: String, Default: DefaultsLockstep,
 		Values: []string{DefaultsLockstep, DefaultsKafka},
@@ -287,7 +290,11 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "offsets.retention.minutes", Type: Int, Default: "10080", Min: 1, Max: math.MaxInt32, Doc: "Retention of committed offsets after their group became empty, or after the commit if no member subscribes to the topic."},
 	{Name: "offsets.topic.compression.codec", Type: Int, Default: "0", Max: 4, Doc: "Compression of __consumer_offsets: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd."},
 	{Name: "offsets.topic.num.partitions", Type: Int, Default: "50", Min: 1, Max: math.MaxInt32, Doc: "Number of partitions of __consumer_offsets. Must not change once the topic exists."},
-	{Name: "offsets.topic.replication.factor", Type: Short, Default: "3", Min: 1, Max: math.MaxInt16, Doc: "Replication factor of __consumer_offsets. The topic is not created until there are that many brokers."},
+	{
+		Name: keyOffsetsReplicas, Type: Short, Default: "3", Min: 1, Max: math.MaxInt16,
+		Doc: "Replication factor of __consumer_offsets." + fewerBrokers + " No topic gets a " +
+			"default replication factor below this value, or else below the number of voters.",
+	},
 	{Name: "offsets.topic.segment.bytes", Type: Int, Default: "104857600", Min: 1024, Max: math.MaxInt32, Doc: "Segment size of __consumer_offsets."},
 	{Name: "process.roles", Type: List, Default: "broker,controller", Values: []string{"broker", "controller"}, Doc: "Roles of this node: broker, controller, or both."},
 	{Name: "producer.id.expiration.ms", Type: Int, Default: "86400000", Min: 1, Max: math.MaxInt32, Doc: "Time without a write after which a partition's state for a producer id expires."},
@@ -368,7 +375,7 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "share.coordinator.state.topic.min.isr", Type: Short, Default: "2", Min: 1, Max: math.MaxInt16, Doc: "min.insync.replicas of __share_group_state."},
 	{Name: "share.coordinator.state.topic.num.partitions", Type: Int, Default: "50", Min: 1, Max: math.MaxInt32, Doc: "Number of partitions with which __share_group_state is created."},
 	{Name: "share.coordinator.state.topic.prune.interval.ms", Type: Int, Default: "300000", Min: 1, Max: math.MaxInt32, Doc: "Interval at which the share coordinator deletes obsolete records of __share_group_state."},
-	{Name: "share.coordinator.state.topic.replication.factor", Type: Short, Default: "3", Min: 1, Max: math.MaxInt16, Doc: "Replication factor with which __share_group_state is created."},
+	{Name: "share.coordinator.state.topic.replication.factor", Type: Short, Default: "3", Min: 1, Max: math.MaxInt16, Doc: "Replication factor of __share_group_state." + fewerBrokers},
 	{Name: "share.coordinator.state.topic.segment.bytes", Type: Int, Default: "104857600", Min: 1, Max: math.MaxInt32, Doc: "Segment size of __share_group_state."},
 	{Name: "share.coordinator.write.timeout.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32, Doc: "Time that a write to __share_group_state waits for replication."},
 	{Name: "socket.request.max.bytes", Type: Int, Default: "104857600", Min: 1, Max: math.MaxInt32, Doc: "Maximum size of a request."},
@@ -410,7 +417,7 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "transaction.state.log.load.buffer.size", Type: Int, Default: "5242880", Min: 1, Max: math.MaxInt32, Doc: "Bytes that a transaction coordinator reads at a time while it loads."},
 	{Name: "transaction.state.log.min.isr", Type: Int, Default: "2", Min: 1, Max: math.MaxInt32, Doc: "min.insync.replicas of __transaction_state."},
 	{Name: "transaction.state.log.num.partitions", Type: Int, Default: "50", Min: 1, Max: math.MaxInt32, Doc: "Number of partitions of __transaction_state. Must not change once the topic exists."},
-	{Name: "transaction.state.log.replication.factor", Type: Short, Default: "3", Min: 1, Max: math.MaxInt16, Doc: "Replication factor of __transaction_state. The topic is not created until there are that many brokers."},
+	{Name: "transaction.state.log.replication.factor", Type: Short, Default: "3", Min: 1, Max: math.MaxInt16, Doc: "Replication factor of __transaction_state." + fewerBrokers},
 	{Name: "transaction.state.log.segment.bytes", Type: Int, Default: "104857600", Min: 1024, Max: math.MaxInt32, Doc: "Segment size of __transaction_state."},
 	{Name: "transactional.id.expiration.ms", Type: Int, Default: "604800000", Min: 1, Max: math.MaxInt32, Doc: "Time after which an unused transactional id expires."},
 	{Name: "unclean.leader.election.enable", Type: Boolean, Default: "false", Doc: "Default for the topic config unclean.leader.election.enable."},

@@ -251,7 +251,7 @@ func TestWhatIsDynamicInKafkaIsDynamicHere(t *testing.T) {
 		t.Fatal("a name list is not sorted")
 	}
 	for _, name := range append(slices.Clone(clusterWideKeys), perBrokerKeys...) {
-		if DescribedBroker(name) == nil && !slices.Contains(inertKeys, name) {
+		if FindSettable(name) == nil && !slices.Contains(inertKeys, name) {
 			t.Errorf("no key is named %s", name)
 		}
 	}

@@ -33,26 +33,30 @@ type Override struct {
 	Key, Value string
 }
 
-// Internal is how a topic is created that the brokers need; nil for any other topic.
-func (c *Config) Internal(topic string) *InternalTopic {
+// Internal is InternalAmong before any broker has registered.
+func (c *Config) Internal(topic string) *InternalTopic { return c.InternalAmong(0, topic) }
+
+// InternalAmong is how a topic that the brokers need is created in a cluster of so many registered
+// brokers; nil for any other topic.
+func (c *Config) InternalAmong(brokers int, topic string) *InternalTopic {
 	switch topic {
 	case ConsumerOffsets:
-		return c.offsetsTopic()
+		return c.offsetsTopic(brokers)
 	case TransactionState:
-		return c.transactionTopic()
+		return c.transactionTopic(brokers)
 	case ShareGroupState:
-		return c.shareTopic()
+		return c.shareTopic(brokers)
 	case RemoteLogMetadata:
-		return c.RemoteMetadataTopic(0)
+		return c.RemoteMetadataTopic(brokers)
 	}
 	return nil
 }
 
-func (c *Config) offsetsTopic() *InternalTopic {
+func (c *Config) offsetsTopic(brokers int) *InternalTopic {
 	return &InternalTopic{
 		Name:              ConsumerOffsets,
 		Partitions:        c.int32("offsets.topic.num.partitions"),
-		ReplicationFactor: int16(c.long("offsets.topic.replication.factor")),
+		ReplicationFactor: c.ReplicationFactor(keyOffsetsReplicas, brokers),
 		Overrides: []Override{
 			{"cleanup.policy", "compact"},
 			{"compression.type", "producer"},
@@ -61,30 +65,32 @@ func (c *Config) offsetsTopic() *InternalTopic {
 	}
 }
 
-func (c *Config) transactionTopic() *InternalTopic {
+func (c *Config) transactionTopic(brokers int) *InternalTopic {
+	replicas := c.ReplicationFactor(keyTxnReplicas, brokers)
 	return &InternalTopic{
 		Name:              TransactionState,
 		Partitions:        c.int32("transaction.state.log.num.partitions"),
-		ReplicationFactor: int16(c.long("transaction.state.log.replication.factor")),
+		ReplicationFactor: replicas,
 		Overrides: []Override{
 			{"cleanup.policy", "compact"},
 			{"compression.type", "uncompressed"},
-			{"min.insync.replicas", c.text("transaction.state.log.min.isr")},
+			{"min.insync.replicas", c.coordinatorMinISR(keyTxnMinISR, replicas)},
 			{"segment.bytes", c.text("transaction.state.log.segment.bytes")},
 			{"unclean.leader.election.enable", "false"},
 		},
 	}
 }
 
-func (c *Config) shareTopic() *InternalTopic {
+func (c *Config) shareTopic(brokers int) *InternalTopic {
+	replicas := c.ReplicationFactor(keyShareReplicas, brokers)
 	return &InternalTopic{
 		Name:              ShareGroupState,
 		Partitions:        c.int32("share.coordinator.state.topic.num.partitions"),
-		ReplicationFactor: int16(c.long("share.coordinator.state.topic.replication.factor")),
+		ReplicationFactor: replicas,
 		Overrides: []Override{
 			{"cleanup.policy", "delete"}, // records tell of changes: the last one of a key is not enough
 			{"compression.type", "producer"},
-			{"min.insync.replicas", c.text("share.coordinator.state.topic.min.isr")},
+			{"min.insync.replicas", c.coordinatorMinISR(keyShareMinISR, replicas)},
 			{"retention.ms", "-1"},
 			{"segment.bytes", c.text("share.coordinator.state.topic.segment.bytes")},
 		},

@@ -18,13 +18,12 @@ func (c *Config) RemoteRequestTimeout() time.Duration { return c.millis(keyRemot
 // RemoteMetadataTopic returns how __remote_log_metadata is created in a cluster of so many
 // registered brokers.
 //
-// Kafka's default of three replicas stops tiering in a smaller cluster. The number of brokers alone
-// is too low while a new cluster starts. offsets.topic.replication.factor alone is too low where a
-// sample file's value of 1 has survived. So the default is the higher of the two, up to three.
+// Kafka's default of three replicas stops tiering in a smaller cluster. So the default follows the
+// brokers with each defaults.profile.
 func (c *Config) RemoteMetadataTopic(brokers int) *InternalTopic {
 	replicas, minISR := c.long(keyRemoteReplicas), c.long(keyRemoteMinISR)
 	if !c.IsSet(keyRemoteReplicas) {
-		replicas = min(replicas, max(int64(brokers), c.long("offsets.topic.replication.factor")))
+		replicas = min(replicas, max(int64(brokers), int64(c.ReplicationFactor(keyOffsetsReplicas, 0))))
 	}
 	if !c.IsSet(keyRemoteMinISR) && replicas < 3 {
 		minISR = 1

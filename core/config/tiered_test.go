@@ -114,7 +114,9 @@ func TestMetadataTopicFitsTheCluster(t *testing.T) {
 		brokers  int
 		want     string
 	}{
-		{"", 1, "3 2"}, // the other brokers may not have registered yet
+		{"", 1, "1 1"},
+		{"controller.quorum.voters=1@a:1,2@b:1,3@c:1", 1, "3 2"}, // the others may be starting
+		{"defaults.profile=kafka", 1, "3 2"},
 		{sample, 1, "1 1"},
 		{sample, 2, "2 1"},
 		{sample, 5, "3 2"},

@@ -372,7 +372,7 @@ func alterList(list, items string, add bool) string {
 // writeConfigs writes the changes, and elects where unclean election may have just been allowed, be it by a value that was deleted: nothing
 // else would happen there until a broker comes.
 func (c *Controller) writeConfigs(changes []metadata.Record, done func(error)) {
-	records := c.configRecords(changes)
+	records := c.configRecords(append(changes, c.confirmMinISR(changes)...))
 	c.write(records, done)
 	if c.Active() && slices.ContainsFunc(records, isUncleanElection) {
 		c.electLeaderless()

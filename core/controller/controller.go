@@ -78,6 +78,9 @@ type Config struct {
 	// RecoveryTimeout is unclean.recovery.timeout.ms, 5 minutes. Negative: no limit.
 	RecoveryTimeout time.Duration
 
+	// Defaults is what this node's file says of replication. nil: it has Apache Kafka's defaults.
+	Defaults *Defaults
+
 	FastFailover FastFailover
 	// HasOtherVoters reports whether another controller could take over. nil: none could.
 	HasOtherVoters func() bool
@@ -131,6 +134,7 @@ type Controller struct {
 	rebalance  scheduler.Timer
 	leaderless scheduler.Timer
 	tokenSweep scheduler.Timer
+	upkeep     scheduler.Timer
 	recoveries *recoveries // nil while inactive
 	failover   failover
 
@@ -142,6 +146,8 @@ type Controller struct {
 	weight    weight
 	// nextNodeWarning is when admitNode may report a rejection again.
 	nextNodeWarning scheduler.Instant
+	// growsUntil is until when a new cluster waits for more brokers; see awaitedBrokers.
+	growsUntil scheduler.Instant
 	// resignPause outlasts an epoch; see resignIfCutOff.
 	resignPause backoff
 }
@@ -205,6 +211,7 @@ func (c *Controller) claim(epoch int32, committed *metadata.Image, inTransaction
 		c.scheduleRebalance()
 		c.scheduleLeaderless()
 		c.scheduleSweep()
+		c.scheduleUpkeep()
 	}
 }
 

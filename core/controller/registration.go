@@ -43,9 +43,13 @@ func (c *Controller) RegisterBroker(req *kmsg.BrokerRegistrationRequest, done fu
 		c.sessions.remove(req.BrokerID)
 		c.recoveries.registered[req.BrokerID] = c.env.Loop.Now()
 	}
+	if old == nil && c.img.NumTopics() == 0 {
+		c.growsUntil = c.env.Loop.Now().Add(c.cfg.SessionTimeout)
+	}
+	records = append(append(records, r), c.firstMinISR(r)...)
 	resp := kmsg.NewPtrBrokerRegistrationResponse()
 	resp.BrokerEpoch = r.BrokerEpoch
-	answerInParts(c, append(records, r), resp, registrationError, done)
+	answerInParts(c, records, resp, registrationError, done)
 	if c.env.Buggify.Costly() {
 		c.checkRestart(old, req)
 	}

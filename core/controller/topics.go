@@ -171,11 +171,11 @@ func (c *Controller) newAssignment(t *kmsg.CreateTopicsRequestTopic, left int) (
 	if n == -1 {
 		n = c.cfg.NumPartitions
 	}
-	if factor == -1 {
-		factor = c.cfg.DefaultReplicationFactor
-	}
 	if int(n) > left {
 		return nil, errTooManyPartitions
+	}
+	if factor == -1 {
+		return c.placeByDefault(int(n))
 	}
 	return c.placeReplicas(int(n), int(factor))
 }

@@ -158,7 +158,8 @@ const (
 	TopicDeleted    // Topic, TopicID, Len: partitions
 	PartitionsAdded // Topic, TopicID, Len: how many were added
 	// InternalTopicFailed: the controller rejected this broker's request to create an internal
-	// topic. Topic, Len: the replication factor, Note: the error, and the key to set
+	// topic, or a client's topic for lack of brokers. Topic, Len: the replication factor, or -1 for
+	// a client's topic, Note: the error, and the key to set
 	InternalTopicFailed
 
 	// Events of fast fail-over come from the active controller. Peer: the broker,
@@ -276,6 +277,10 @@ const (
 	// RemoteMarkerLost: a resumed leader could not end a transaction. Note: its offset, and a remedy
 	RemoteMarkerLost
 
+	// ReplicationRaised: the controller has raised min.insync.replicas, or adds replicas to an
+	// internal topic. Note: a sentence
+	ReplicationRaised
+
 	numKinds
 )
 
@@ -355,6 +360,8 @@ var kindNames = [numKinds]string{
 	StateGrown: "state-grown", StateRejected: "state-rejected",
 
 	BatchOversized: "batch-oversized", MemoryShort: "memory-short",
+
+	ReplicationRaised: "replication-raised",
 }
 
 func (k Kind) String() string { return kindNames[k] }

@@ -4,11 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/lockstep/lockstep/internal/kafka/electionrule"
 	"github.com/lockstep/lockstep/sim"
+	"github.com/lockstep/lockstep/sim/cli/internal/composefile"
 	"github.com/lockstep/lockstep/sim/run"
 	"github.com/lockstep/lockstep/verdict"
 )
@@ -40,12 +42,17 @@ func (p *program) verdict(args []string) int {
 	f.StringVar(&o.acks, "acks", "", "what producers wait for: 0, 1 or all. Default: as their file says, or all")
 	f.Var((*duration)(&o.away), "away", "how long what died stays away. Default: longer than anything waits for it")
 	o.rule.AddFlags(f)
+	f.Lookup("model").Usage += ". Default: lockstepd, or kafka with --election-rule"
+	f.Lookup("election-rule").Usage = "the `rule` of elections in the model kafka: kafka or most-complete"
 	f.IntVar(&o.seeds, "seeds", verdict.DefaultSeeds, "runs per failure")
 	f.IntVar(&o.workers, "workers", runtime.NumCPU(), "how many runs at once")
 	f.BoolVar(&o.json, "json", false, "print the answer as JSON")
 	p.pageFlag(f, &o.page)
 	if code, ended := parse(f, args); ended {
 		return code
+	}
+	if !f.Changed("model") && !f.Changed("election-rule") {
+		o.rule = electionrule.Lockstepd
 	}
 	reading, err := o.read(f.Args())
 	if err != nil {
@@ -100,6 +107,12 @@ func (o *verdictOptions) read(files []string) (*verdict.Reading, error) {
 	notes, err := addVerdictFiles(q, files)
 	if err != nil {
 		return nil, err
+	}
+	if o.rule == electionrule.Lockstepd {
+		for i := range q.Sources {
+			s := &q.Sources[i]
+			s.Properties = slices.DeleteFunc(s.Properties, composefile.IsBitnamiDefault)
+		}
 	}
 	reading, err := verdict.Read(q)
 	if err != nil {

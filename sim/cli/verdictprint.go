@@ -16,6 +16,7 @@ import (
 
 // printTroubles prints what each trouble costs.
 func printTroubles(w io.Writer, r *verdict.Report) {
+	table.Paragraph(w, "", modelSentence(r.Model))
 	table.Paragraph(w, "", r.Summary)
 	fmt.Fprintln(w)
 	clients := newLeftTable(w, "when", "no writes for", "no reads for", "acknowledged records lost")
@@ -47,6 +48,14 @@ func printTroubles(w io.Writer, r *verdict.Report) {
 		table.Paragraph(w, "", r.OtherTiming.Summary)
 		printElections(w, *r.OtherTiming.Elections)
 	}
+}
+
+// modelSentence names the broker that a verdict is about, because a file may be for either.
+func modelSentence(model string) string {
+	if model == electionrule.Lockstepd {
+		return "Model: lockstepd, with its defaults. For Apache Kafka, pass --model kafka."
+	}
+	return "Model: Apache Kafka, with its defaults. For Lockstep, pass --model lockstepd."
 }
 
 // printElections prints when there is a new leader, with both timings side by side.

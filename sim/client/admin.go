@@ -46,10 +46,30 @@ func (a *admin) ask() {
 	}
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.Version, req.TimeoutMillis = 7, int32(a.Timeout.Milliseconds())
-	for _, t := range a.all.schedule.Options.TopicPointers() {
-		req.Topics = append(req.Topics, newTopicRequest(t))
+	o := &a.all.schedule.Options
+	for _, t := range o.TopicPointers() {
+		topic := newTopicRequest(t)
+		if o.IsSafe() && !o.HasKafkaDefaults() {
+			leaveToDefaults(&topic, t, o)
+		}
+		req.Topics = append(req.Topics, topic)
 	}
 	a.Send(a.AnyBroker(), req, a.Timeout, AskerFunc(a.onCreated), false)
+}
+
+// leaveToDefaults takes from a topic's request what the brokers' defaults promise. The checkers
+// still expect those values, so they notice a wrong default.
+func leaveToDefaults(
+	req *kmsg.CreateTopicsRequestTopic, t *schedule.TopicOptions, o *schedule.Options,
+) {
+	if req.ReplicationFactor == 3 && o.Cluster.Voters >= 3 && o.Cluster.Controllers == 0 {
+		req.ReplicationFactor = -1
+	}
+	if t.MinISR == 2 {
+		req.Configs = slices.DeleteFunc(req.Configs, func(c kmsg.CreateTopicsRequestTopicConfig) bool {
+			return c.Name == "min.insync.replicas"
+		})
+	}
 }
 
 func newTopicRequest(o *schedule.TopicOptions) kmsg.CreateTopicsRequestTopic {

@@ -33,13 +33,20 @@ func newBudget(c *cluster.Cluster, o *schedule.Options) budget {
 	b := budget{cluster: c, topics: map[string]*schedule.TopicOptions{}, unbounded: o.Unbounded}
 	b.harms = harm.Of(c)
 	for _, t := range o.TopicPointers() {
-		b.topics[t.Name] = t
+		effective := *t
+		if o.FlushesEveryAppend(t) {
+			effective.FlushMessages = 1
+		}
+		b.topics[t.Name] = &effective
 	}
 	if o.HasTier() {
 		b.topics[o.Tier.Log.Name] = &o.Tier.Log
 	}
 	if o.IsSafe() {
 		b.others = &schedule.TopicOptions{RF: 3, MinISR: 2}
+		if o.FlushesEveryAppend(b.others) {
+			b.others.FlushMessages = 1
+		}
 	}
 	return b
 }

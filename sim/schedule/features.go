@@ -132,8 +132,7 @@ var features = []feature{
 
 	// Every other configuration key, and the core's thresholds. They must come last.
 	{name: "settings", in: anyFamily, oneIn: 1, draw: (*drawing).settings},
-	{name: "safe", in: anyFamily | failureFamily, draw: (*drawing).safe,
-		forced: func(v Variant) bool { return v.Safe }},
+	{name: "profile", in: anyFamily | failureFamily, oneIn: 1, draw: (*drawing).profile},
 }
 
 // Draw is the schedule of a seed.

@@ -24,7 +24,7 @@ type Variant struct {
 	Strict    string        `json:"strict,omitempty"`       // the excuse that does not count
 	Rule      string        `json:"electionRule,omitempty"` // unclean.recovery.rule of all; empty: as drawn
 	Model     string        `json:"model,omitempty"`        // kafka or lockstepd; empty: as drawn
-	Safe      bool          `json:"safe,omitempty"`         // all have the safe settings
+	Safe      bool          `json:"safe,omitempty"`         // all have lockstepd's defaults
 	Checkers  string        `json:"checkers,omitempty"`     // names of custom checkers, with commas between them
 
 	// Availability makes every seed an availability seed: light load, and long or permanent faults.

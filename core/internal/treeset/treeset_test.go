@@ -28,7 +28,8 @@ func compiled(t *testing.T, pkg, text string) (count int) {
 
 // One field or method that names a generic type can double the time of a build.
 func TestGenericMethodsAreCompiledOnlyWhereTheyAreUsed(t *testing.T) {
-	const btree, modernGroup = "github.com/google/btree.", "core/group.(*modernGroup["
+	// An inlined look-up brings a few wrappers of btree.items along, and no method of a node.
+	const btree, modernGroup = "github.com/google/btree.(*node[", "core/group.(*modernGroup["
 	for _, row := range []struct {
 		generic, user string
 		others        []string

@@ -65,11 +65,13 @@ func With(properties []string, rule string) []string {
 }
 
 // ForExperiment is With, but leaves the silence timeout and the reports of stalled links off unless
-// the properties set them. The claims of experiments count on the session and lag timeouts.
+// the properties set them. The claims of experiments count on the session and lag timeouts. They
+// also compare topics with and without fsync, so they keep Kafka's defaults.
 func ForExperiment(properties []string, rule string) []string {
 	if rule == Lockstepd {
 		properties = withDefaults(properties,
-			config.KeySilence+"=0", config.KeyCutOffHandOver+"=false")
+			config.KeySilence+"=0", config.KeyCutOffHandOver+"=false",
+			config.KeyDefaults+"="+config.DefaultsKafka)
 	}
 	return With(properties, rule)
 }

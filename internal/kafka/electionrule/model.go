@@ -34,7 +34,7 @@ func (*Model) Type() string { return "broker" }
 func (m *Model) AddFlag(f *pflag.FlagSet) { f.Var(m, "model", modelUsage) }
 
 const modelUsage = "the `broker` whose rules the cluster has unless a key says otherwise, for " +
-	"elections, fail-over, tombstones, coordinators and pipelining: kafka or lockstepd"
+	"defaults, elections, fail-over, tombstones, coordinators and pipelining: kafka or lockstepd"
 
 // modelOfRule is --model in a command whose default is Apache Kafka's.
 type modelOfRule struct {
@@ -58,23 +58,25 @@ func (m *modelOfRule) Set(name string) error {
 // the user's settings: as in lockstepd, a session timeout there wins over the silence timeout.
 func (m Model) Properties(given ...string) []string {
 	rule, isOn, journal := config.RuleKafka, "=false", "0"
-	var failover []string // a simulated cluster has them off by default
+	var further []string // a simulated cluster has Kafka's values by default
 	switch m {
 	case "":
 		return nil
 	case Lockstepd:
 		rule, isOn, journal = config.RuleMostComplete, "=true", config.DefaultJournalBytes
-		failover = []string{config.KeyCutOffHandOver + isOn}
+		further = []string{
+			config.KeyDefaults + "=" + config.DefaultsLockstep, config.KeyCutOffHandOver + isOn,
+		}
 		if !hasKey(given, "broker.session.timeout.ms") {
 			silence := config.FindBroker(config.KeySilence).Default
-			failover = append(failover, config.KeySilence+"="+silence)
+			further = append(further, config.KeySilence+"="+silence)
 		}
 	}
 	return append([]string{
 		Key + "=" + rule, config.KeyCoordination + isOn, config.KeyFastFailover + isOn,
 		config.KeyJournalBytes + "=" + journal, config.KeyPipelining + isOn,
 		config.KeyFetchPipelining + isOn,
-	}, failover...)
+	}, further...)
 }
 
 func hasKey(properties []string, key string) bool {

@@ -215,8 +215,12 @@ var eventLines = [event.NumKinds]eventLine{
 		"deleted topic %s (partitions: %d)", topicOf, length),
 	event.PartitionsAdded: says(loggerController, levelInfo,
 		"added partitions to topic %s (new partitions: %d)", topicOf, length),
+	event.ReplicationRaised: says(loggerController, levelInfo, "%s", note),
 	event.InternalTopicFailed: {logger: loggerCoordinator, level: levelWarn, repeats: true,
 		text: func(_ *node, e *event.Event) string {
+			if e.Len < 0 {
+				return fmt.Sprintf("cannot create topic %s: %s", e.Topic, e.Note)
+			}
 			return fmt.Sprintf("cannot create internal topic %s: %s", e.Topic, e.Note)
 		}},
 

@@ -43,7 +43,7 @@ const keyMinISR = "min.insync.replicas"
 // eligible leader replicas (KIP-966), the first controller stores its value as a dynamic default.
 func checkMinISR(cfg *config.Config, f *facts) []string {
 	configured := cfg.TopicConfig(nil, config.Dynamic{}).Long(keyMinISR)
-	if f.minISR == 0 || f.minISR >= configured {
+	if !cfg.IsSet(keyMinISR) || f.minISR == 0 || f.minISR >= configured {
 		return nil
 	}
 	return []string{fmt.Sprintf("%[1]s=%[2]d has no effect: this node's metadata log has the "+

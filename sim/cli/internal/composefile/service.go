@@ -11,7 +11,6 @@ import (
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/base/textfile"
-	"github.com/lockstep/lockstep/internal/kafka/nodeconfig"
 	"go.yaml.in/yaml/v3"
 )
 
@@ -159,6 +158,11 @@ func (f *file) environment(n *yaml.Node) (props []config.Property) {
 	return props
 }
 
+const bitnamiDefault = "bitnami/kafka's default"
+
+// IsBitnamiDefault reports whether a value comes from that image. Lockstep's image does not set it.
+func IsBitnamiDefault(p config.Property) bool { return p.Origin == bitnamiDefault }
+
 // properties returns the last value of each KAFKA_ variable, in rising order of precedence.
 func (s *service) properties() (props []config.Property) {
 	var bitnami, apache []config.Property
@@ -174,10 +178,11 @@ func (s *service) properties() (props []config.Property) {
 		seen[p.Key] = true
 	}
 	if seen["KAFKA_CFG_PROCESS_ROLES"] || seen["KAFKA_CFG_ZOOKEEPER_CONNECT"] {
-		props = nodeconfig.InternalTopics(1, "bitnami/kafka's default")
-		props = slices.DeleteFunc(props, func(p config.Property) bool {
-			return strings.HasPrefix(p.Key, "share.") // the verdict does not model share groups
-		})
+		props = []config.Property{
+			{Key: "offsets.topic.replication.factor", Value: "1", Origin: bitnamiDefault},
+			{Key: "transaction.state.log.replication.factor", Value: "1", Origin: bitnamiDefault},
+			{Key: "transaction.state.log.min.isr", Value: "1", Origin: bitnamiDefault},
+		}
 	}
 	slices.Reverse(bitnami)
 	slices.Reverse(apache)

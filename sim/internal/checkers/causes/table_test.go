@@ -89,7 +89,7 @@ var others = map[string]kinds{
 		event.RemoteStoreShared,
 		event.RemoteStoreUnmarked, event.ClockWrong, event.ClockDisputed, event.ClockRight,
 		event.JournalReplayed, event.ClientThrottled, event.LinkRecovered,
-		event.StateGrown, event.StateRejected, event.MemoryShort,
+		event.StateGrown, event.StateRejected, event.MemoryShort, event.ReplicationRaised,
 	},
 	"it reports that the node waits": {
 		event.RecoveryWaiting, event.EarlyFenceWithheld, event.HandOverWithheld,

@@ -121,7 +121,7 @@ const smallSegment = 64 << 10
 func Promptness(o *schedule.Options, topic string) time.Duration {
 	most := 40*time.Millisecond + 8*o.Cluster.LongestDelay()
 	t := o.Topic(topic)
-	if t.FlushMessages > 0 {
+	if t.FlushMessages > 0 || o.FlushesEveryAppend(t) {
 		most += 4 * o.Cluster.DiskSync
 	}
 	rollsByTime := t.SegmentTime > 0 || o.Property("log.roll.ms") != ""

@@ -15,7 +15,7 @@ import (
 // of the other replicas, also of brokers that are down. I1 then holds every later leader to that
 // log.
 
-// defaultRecoveryTimeout is the default of unclean.recovery.timeout.ms.
+// defaultRecoveryTimeout is unclean.recovery.timeout.ms with defaults.profile=kafka.
 const defaultRecoveryTimeout = 5 * time.Minute
 
 // holders are the replicas whose disks hold a batch. A volume that is not mounted counts.

@@ -26,7 +26,7 @@ func (o *Options) Value(key string) string {
 	return cmp.Or(o.Property(key), config.FindBroker(key).DefaultFor(o.HasKafkaDefaults()))
 }
 
-// IsSafe reports whether the run may use no waiver of unsafe settings.
+// IsSafe reports whether the run may use no waiver of other settings than the defaults.
 func (o *Options) IsSafe() bool { return slices.Contains(strings.Split(o.Strict, ","), "unsafe") }
 
 // coordination gives most seeds lockstepd's rules, and the others Apache Kafka's.
@@ -36,18 +36,34 @@ func (d *drawing) coordination(r *rand.Rand) {
 	}
 }
 
-// safeProperties replace what a seed has drawn. A key without a value keeps its default.
-var safeProperties = []string{
-	KeyRecoveryRule + "=", KeyRecoveryTimeout + "=", "producer.id.expiration.ms=",
-	"unclean.leader.election.enable=", config.KeyCoordination + "=true",
-	config.KeyDefaults + "=" + config.DefaultsLockstep,
-	"default.replication.factor=3", "min.insync.replicas=2", "offsets.topic.replication.factor=3",
-	"transaction.state.log.replication.factor=3", "transaction.state.log.min.isr=2",
-	"share.coordinator.state.topic.replication.factor=3", "share.coordinator.state.topic.min.isr=2",
+// unsetByDefaults are the keys that a seed with the defaults does not set, whatever it has drawn.
+var unsetByDefaults = []string{
+	KeyRecoveryRule, KeyRecoveryTimeout, config.KeyVerifyFetches, "producer.id.expiration.ms",
+	"log.flush.interval.messages", "unclean.leader.election.enable",
+	"default.replication.factor", "min.insync.replicas", "offsets.topic.replication.factor",
+	"transaction.state.log.replication.factor", "transaction.state.log.min.isr",
+	"share.coordinator.state.topic.replication.factor", "share.coordinator.state.topic.min.isr",
 }
 
-// safe changes a drawn schedule so that it has the safe settings, and may use no waiver of others.
-func (d *drawing) safe(*rand.Rand) {
+// profile gives most seeds lockstepd's defaults. Some others have them only where their topics and
+// properties are silent, like a cluster whose operator has chosen fewer replicas. The rest has
+// Apache Kafka's.
+func (d *drawing) profile(r *rand.Rand) {
+	v := &d.variant
+	isKafka := v.Model == config.RuleKafka
+	needsOthers := isKafka || v.Rule == config.RuleKafka || v.Unbounded ||
+		slices.ContainsFunc(d.Faults, func(f Fault) bool { return f.isUnsafe() })
+	switch lot := r.IntN(16); {
+	case v.Safe || lot < 10 && !needsOthers:
+		d.defaults()
+	case lot%3 == 0 && !isKafka || v.Model != "" && !isKafka:
+		d.Options.setUnlessGiven(config.KeyDefaults, config.DefaultsLockstep)
+	}
+}
+
+// defaults changes a drawn schedule so that it has lockstepd's defaults, and may use no waiver of
+// other settings.
+func (d *drawing) defaults() {
 	o, c := &d.Options, &d.Options.Cluster
 	o.Strict = strings.TrimSuffix("unsafe,"+o.Strict, ",")
 	o.Unbounded, c.Brokers, c.Metadata, c.Admin.Features = false, max(c.Brokers, 3), 0, 0
@@ -64,6 +80,9 @@ func (d *drawing) safe(*rand.Rand) {
 		if t.Partitions > 0 {
 			t.RF, t.MinISR, t.Unclean = 3, 2, false
 		}
+		if t != &o.Tier.Log { // the brokers create that one with its own value
+			t.FlushMessages = 0
+		}
 	}
 	for i := range o.Producers {
 		o.Producers[i].Acks, o.Producers[i].Idempotent = -1, true
@@ -77,24 +96,22 @@ func (d *drawing) safe(*rand.Rand) {
 	for i := range o.Groups {
 		o.Groups[i].Besides = false
 	}
-	for _, safe := range safeProperties {
-		key, value, _ := strings.Cut(safe, "=")
-		o.Properties = slices.DeleteFunc(o.Properties, func(p string) bool {
-			return strings.HasPrefix(p, key+"=")
-		})
-		if value != "" {
-			o.Properties = append(o.Properties, safe)
-		}
-	}
+	o.Properties = slices.DeleteFunc(o.Properties, func(p string) bool {
+		key, _, _ := strings.Cut(p, "=")
+		return slices.Contains(unsetByDefaults, key) || key == config.KeyCoordination
+	})
+	o.setUnlessGiven(config.KeyDefaults, config.DefaultsLockstep)
+	o.setUnlessGiven(config.KeyCoordination, "true")
+	o.setUnlessGiven(config.KeyJournalBytes, config.DefaultJournalBytes)
 	d.Faults = slices.DeleteFunc(d.Faults, func(f Fault) bool {
 		return f.isUnsafe() || f.Check(o) != nil
 	})
 }
 
-// isUnsafe reports whether a fault leaves the safe settings, or exceeds their budget.
+// isUnsafe reports whether a fault leaves the defaults, or exceeds their budget.
 func (f *Fault) isUnsafe() bool {
 	switch f.Kind {
-	case UpdateFeatures, UpgradeCluster, OutageAndDisk, ReplacedMajority, LostMajority:
+	case UpdateFeatures, UpgradeCluster, ReplacedMajority, LostMajority:
 		return true
 	}
 	return f.Kind == ElectLeader && f.Size == 1
