@@ -143,7 +143,7 @@ func TestAlteredConfigsAreJudgedAsKafkaJudgesThem(t *testing.T) {
 		{ofTopic, "t", "retention.ms", "7 1 retention.ms=7/1"},
 		{ofTopic, "t", "preallocate", "true 1 preallocate=true/1 log.preallocate=false/5"},
 		{ofTopic, "t", "cleanup.policy", "delete 1 cleanup.policy=delete/1 log.cleanup.policy=delete/5"},
-		{ofTopic, "t", "min.insync.replicas", "1 3 min.insync.replicas=1/3 min.insync.replicas=1/5"},
+		{ofTopic, "t", "min.insync.replicas", "1 3 min.insync.replicas=2/3 min.insync.replicas=2/5"},
 		{ofBroker, "", "nosuch", "null 3 nosuch=null/3"},
 		{ofBroker, "1", "leader.replication.throttled.rate", "1000 2 leader.replication.throttled.rate=1000/2"},
 		{ofBroker, "1", "ssl.keystore.password", "null 5"},

@@ -109,7 +109,7 @@ func TestACredentialGivenAtFormattingIsThere(t *testing.T) {
 	if img.ScramCredential("alice", metadata.ScramSHA256) == nil || img.MetadataVersion().String() != "4.1-IV1" {
 		t.Error("the metadata does not begin as the directory was formatted")
 	}
-	if v, ok := img.ConfigValue(metadata.ResourceBroker, "", "min.insync.replicas"); !ok || strings.TrimSpace(v) != "1" {
+	if v, ok := img.ConfigValue(metadata.ResourceBroker, "", "min.insync.replicas"); !ok || strings.TrimSpace(v) != "2" {
 		t.Errorf("min.insync.replicas is %q with eligible leader replicas on", v)
 	}
 }

@@ -339,8 +339,10 @@ func TestACommittedShareGroupGetsNothingThatWasAborted(t *testing.T) {
 	write(true, "c")
 	s := &sharer{client: x, topic: w.topicID}
 	s.gets("2-4 x1")
+	visible := len(w.read(0, true))
 	write(false, "d")
 	write(true, "e")
+	w.until("the second commit is visible", func() bool { return len(w.read(0, true)) > visible })
 	s.gets("6-8 x1", acked(accept, 2, 4))
 }
 

@@ -201,6 +201,7 @@ func (c *Controller) claim(epoch int32, committed *metadata.Image, inTransaction
 	})
 	c.beginRecoveries()
 	c.beginFailover()
+	c.scheduleUpkeep()
 	if inTransaction {
 		c.write([]metadata.Record{&metadata.AbortTransactionRecord{}}, func(error) {})
 	}
@@ -211,7 +212,6 @@ func (c *Controller) claim(epoch int32, committed *metadata.Image, inTransaction
 		c.scheduleRebalance()
 		c.scheduleLeaderless()
 		c.scheduleSweep()
-		c.scheduleUpkeep()
 	}
 }
 

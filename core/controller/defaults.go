@@ -113,8 +113,8 @@ func (c *Controller) placeByDefault(partitions int) ([][]int32, *fault) {
 	registered := c.img.NumBrokers()
 	if awaited := min(c.awaitedBrokers(), fullReplicas); registered < awaited {
 		return nil, refuse(kerr.InvalidReplicationFactor, fmt.Sprintf("the default replication "+
-			"factor is %d, and %d brokers are registered: start the others, or set %s=%[2]d",
-			awaited, registered, keyOffsetsReplicas))
+			"factor is %d, and %d brokers are registered: start the others, or set %s=%d on "+
+			"the brokers", awaited, registered, keyOffsetsReplicas, max(registered, 1)))
 	}
 	return c.placeReplicas(partitions, min(registered, fullReplicas))
 }

@@ -24,6 +24,7 @@ type delayedFetch struct {
 	stale     bool                  // see isStale
 	urgent    bool                  // an answer is an error or a divergence: do not wait
 	remote    remoteFetch
+	sized     []sizedRead // counted in bytes, and not begun
 
 	afterFirstRead int  // the entry after a disk read that began with all of MaxBytes; 0: none
 	hasRecords     bool // an entry has got records in this pass
@@ -247,6 +248,7 @@ func (op *delayedFetch) drop() {
 		op.slices[i].Release()
 	}
 	op.slices = op.slices[:0]
+	op.forgetSized()
 }
 
 // maybeAnswer calls done when no read is under way.
@@ -254,6 +256,7 @@ func (op *delayedFetch) maybeAnswer() {
 	if op.done == nil {
 		return
 	}
+	op.startSized()
 	if op.readRest(); op.reading > 0 {
 		return
 	}

@@ -127,6 +127,7 @@ func (op *delayedFetch) beginPass() {
 	op.parts = slices.Grow(op.parts[:0], n)[:n]
 	op.bytes, op.throttled, op.stale, op.afterFirstRead = 0, 0, op.isStale(), 0
 	op.hasRecords = false
+	op.forgetSized()
 	op.m.readPass++
 }
 
@@ -150,6 +151,7 @@ func (op *delayedFetch) readRest() {
 		}
 	}
 	op.reading--
+	op.startSized()
 	op.readRest() // a disk read may have ended at once
 }
 
@@ -326,6 +328,7 @@ func (op *delayedFetch) readLog(i int, p *Partition, upTo int64) error {
 	err := p.readInto(slice, read, op.params.ReadCommitted)
 	switch {
 	case err == storage.ErrPending && p.wasEmpty(from, upTo) && !op.params.IsRepair():
+	case err == storage.ErrPending && op.addSized(i, p, read):
 	case err == storage.ErrPending:
 		if read.MinOneBatch {
 			op.afterFirstRead = i + 1

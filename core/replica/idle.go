@@ -129,7 +129,9 @@ func (op *delayedFetch) auditIdle(s *Session) {
 	full.read(false)
 	for i, x := range s.members[s.active:] {
 		known := env.FetchResult{HighWatermark: x.highWatermark, LogStartOffset: x.logStartOffset}
-		op.m.env.AuditFetch(x.entry.Partition, known, resultOf(&full.parts[i]))
+		result := resultOf(&full.parts[i])
+		result.HasRecords = result.HasRecords || full.hasSized(i)
+		op.m.env.AuditFetch(x.entry.Partition, known, result)
 	}
 	full.drop()
 }

@@ -114,7 +114,7 @@ func (l *Log) readRecent(s *Slice, r *ReadRequest) bool {
 	s.FirstOffset, s.NextOffset, s.UpperBound = l.recent.at(first).base, r.Offset, r.Offset
 	for i := first; i < l.recent.n; i++ {
 		e := l.recent.at(i)
-		if e.next > r.UpTo || s.Len+int(e.size) > r.MaxBytes && !(i == first && r.MinOneBatch) {
+		if !r.takes(e, s.Len) {
 			break
 		}
 		switch {
@@ -128,6 +128,23 @@ func (l *Log) readRecent(s *Slice, r *ReadRequest) bool {
 		s.NextOffset, s.UpperBound = e.next, e.next
 	}
 	return true
+}
+
+// RecentBytes is the size of the batches that a read asks for, if memory knows their positions.
+func (l *Log) RecentBytes(r ReadRequest) (size int, isKnown bool) {
+	first := l.recent.find(r.Offset)
+	if first < 0 {
+		return 0, false
+	}
+	for i := first; i < l.recent.n && r.takes(l.recent.at(i), size); i++ {
+		size += int(l.recent.at(i).size)
+	}
+	return size, true
+}
+
+// takes reports whether a read that has so many bytes takes the next batch too.
+func (r *ReadRequest) takes(e *recentBatch, size int) bool {
+	return e.next <= r.UpTo && (size+int(e.size) <= r.MaxBytes || size == 0 && r.MinOneBatch)
 }
 
 // addRegion adds a part of a file, joined to the chunk before if it continues it.

@@ -71,6 +71,7 @@ function Answer({ report }: { report: Report }) {
   const titles = new Map(report.troubles.map((row) => [row.trouble, row.title]));
   return (
     <>
+      <p>Model: Apache Kafka, with its defaults. The command <code>lockstep verdict</code> models Lockstep.</p>
       <p>{report.configuration}</p>
       <p><small>Election rule: {report.electionRule} (<code>unclean.recovery.rule</code>)</small></p>
       {report.otherTiming && <p><small>{report.otherTiming.text}</small></p>}
