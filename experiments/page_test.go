@@ -101,7 +101,7 @@ of Kafka. Clients have 'request.timeout.ms=5000' instead of 30000. Computation t
 No experiment covers MirrorMaker.
 
 The cluster has the rules of Apache Kafka. '--model lockstepd' selects
-[those of lockstepd](simulator.md#safe-settings), and '--election-rule most-complete' only
+[those of lockstepd](simulator.md#which-broker-is-simulated), and '--election-rule most-complete' only
 [its elections](recovery.md#elections-after-an-outage). Only a case that sets them has the silence
 timeout and the reports of stalled links.
 

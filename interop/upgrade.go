@@ -15,7 +15,7 @@ import (
 // releases are those that a cluster is upgraded from, and goes back to.
 var releases = []struct{ version, commit string }{
 	{"1.1.0", "50a58d4"}, {"1.2.0", "61ac4f1"}, {"1.3.0", "f5e87f1"}, {"1.4.0", "aff0c4a7"},
-	{"1.5.0", "87b72557"},
+	{"1.5.0", "87b72557"}, {"1.6.0", "4541800e"},
 }
 
 // upgrades are lockstepd with itself.

@@ -12,13 +12,13 @@ import (
 // P2 is checked only if seeds have a topic that it covers, and take the power of all its replicas.
 func TestDefaultSeedsLoseAllPowerWithFlushMessages(t *testing.T) {
 	const seeds, want = 1000, 3
-	isDurable := func(t schedule.TopicOptions) bool {
-		return t.FlushMessages == 1 && t.MinISR >= 2 && !t.Unclean
-	}
 	isBlackout := func(f Fault) bool { return f.Kind == Blackout }
 	reached := 0
 	for seed := uint64(1); seed <= seeds && reached < want; seed++ {
 		s := Draw(seed)
+		isDurable := func(t schedule.TopicOptions) bool {
+			return s.Options.IsSafe() && s.Options.FlushesEveryAppend(&t)
+		}
 		if !slices.ContainsFunc(s.Options.Topics, isDurable) ||
 			!slices.ContainsFunc(s.Faults, isBlackout) {
 			continue

@@ -109,8 +109,8 @@ func Promises() []Promise { return run.Promises() }
 
 // PrintPromises writes it for people.
 func PrintPromises(w io.Writer) {
-	table.Paragraph(w, "", "Safe settings: "+judge.SafeSettings+".")
-	table.Paragraph(w, "", judge.SafeGuarantee)
+	table.Paragraph(w, "", "The defaults: "+judge.Defaults+".")
+	table.Paragraph(w, "", judge.DefaultGuarantee)
 	t := table.NewLeft(w)
 	for _, p := range Promises() {
 		_ = t.Append(p.ID, p.With, p.Holds)
@@ -118,7 +118,7 @@ func PrintPromises(w io.Writer) {
 			_ = t.Append("", "limits of "+p.ID, p.Limits)
 		}
 		if p.Unsafe != "" {
-			_ = t.Append("", "without safe settings", p.Unsafe)
+			_ = t.Append("", "with other settings", p.Unsafe)
 		}
 	}
 	_ = t.Render()

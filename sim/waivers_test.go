@@ -105,7 +105,7 @@ func TestCoordinationMakesTheWaiversOfKafkasRulesNeedless(t *testing.T) {
 	}
 }
 
-func TestSafeSettingsLeaveFourPromisesWithoutLimits(t *testing.T) {
+func TestDefaultsLeaveFourPromisesWithoutLimits(t *testing.T) {
 	for _, p := range Promises() {
 		if slices.Contains([]string{"P3", "P5", "P6", "P7"}, p.ID) && p.Limits != "" {
 			t.Errorf("%s has the limits %q", p.ID, p.Limits)

@@ -36,7 +36,8 @@ func TestConfigurationPageHasEveryKey(t *testing.T) {
 
 const referenceHead = `# Configuration reference
 
-Names and values are Kafka's. So are the defaults, except those with which a node starts without a file: ´listeners´,
+Names and values are Kafka's. So are the defaults, except [those that would lose records](running.md#durability), and those with
+which a node starts without a file: ´listeners´,
 ´controller.listener.names´, ´process.roles´, ´node.id´ and ´log.dir´. [Running lockstepd](running.md#configuration) describes the
 file format. ´go test ./core/config -run Page -update´ generates this page.
 `
@@ -125,6 +126,9 @@ func defaultOf(k *Key) string {
 		return ""
 	case k.Default == "":
 		return "empty"
+	}
+	if k.Kafka != "" {
+		return "`" + k.Default + "`; Kafka's is `" + k.Kafka + "`"
 	}
 	return "`" + k.Default + "`"
 }

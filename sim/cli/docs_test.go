@@ -112,11 +112,11 @@ func TestDocsListEveryKindOfSeed(t *testing.T) {
 	requireGenerated(t, "campaigns.md", "Its seeds have |\n|---|---|---|", "\n\n", rows.String())
 }
 
-func TestDocsDefineTheSafeSettingsAndWhatOthersGiveUp(t *testing.T) {
-	text := " " + judge.SafeSettings + ".\n\n" + judge.SafeGuarantee +
+func TestDocsDefineTheDefaultsAndWhatOthersGiveUp(t *testing.T) {
+	text := " " + judge.Defaults + ".\n\n" + judge.DefaultGuarantee +
 		"\n\n| | What can happen with other settings |\n|---|---|"
 	for _, p := range sim.Promises() {
 		text += sentenceRows(p.ID, p.Unsafe)
 	}
-	requireGenerated(t, "simulator.md", "The *safe settings* are:", "\n\n`lockstep fuzz --safe`", text)
+	requireGenerated(t, "simulator.md", "*The defaults* are:", "\n\nMost seeds have them", text)
 }

@@ -35,9 +35,9 @@ func variantFlags(f *pflag.FlagSet, v *sim.Variant) {
 		"apply, so that a run which needs one fails; see lockstep promises --excuses")
 	f.Var((*electionRule)(&v.Rule), "election-rule", "unclean.recovery.rule in each run: most-complete or kafka. Default: drawn from the seed")
 	f.Var((*electionrule.Model)(&v.Model), "model", "the `broker` whose rules each run has, for "+
-		"elections, tombstones, coordinators and pipelining: kafka or lockstepd. "+
+		"defaults, elections, tombstones, coordinators and pipelining: kafka or lockstepd. "+
 		"Default: drawn from the seed")
-	f.BoolVar(&v.Safe, "safe", false, "each run has the safe settings, and fails if it needs a "+
+	f.BoolVar(&v.Safe, "safe", false, "each run has lockstepd's defaults, and fails if it needs a "+
 		"waiver of other settings; see lockstep promises")
 	f.BoolVar(&v.Logins, "logins", false, "brokers and controllers authenticate to each other, "+
 		"and re-authenticate when a session expires")

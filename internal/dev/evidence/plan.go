@@ -60,7 +60,7 @@ func simulations(commit string) (steps []step) {
 		steps = append(steps, s)
 	}
 	safe := seedsStep("safe-seeds", "--safe ", first, safeSeeds)
-	safe.title = "The same with [the safe settings](simulator.md#safe-settings)"
+	safe.title = "The same with [the defaults](simulator.md#the-defaults) in each seed"
 	standby := seedsStep("standby-seeds", "--with standby ", first, standbySeeds)
 	standby.title = "The same with a [standby](standby.md) that is promoted"
 	steps = append(steps, safe, standby,

@@ -2,24 +2,24 @@ package judge
 
 import "slices"
 
-// SafeSettings is the one definition of the settings under which P3, P5, P6 and P7 have no limits.
-const SafeSettings = "three replicas, min.insync.replicas=2 and no unclean election, also for " +
-	"the internal topics; acks=all and idempotence; the newest feature levels; brokers that all " +
-	"have lockstepd's defaults for replica.coordination.enable, unclean.recovery.rule and " +
-	"producer.id.expiration.ms; and faults within the budget: one replica at a time loses power " +
-	"or its disk"
+// Defaults is the one definition of the settings under which P3, P5, P6 and P7 have no limits.
+const Defaults = "three or more brokers whose files have only ids, addresses and directories, " +
+	"and so three replicas, min.insync.replicas=2 and flush.messages=1, also for the internal " +
+	"topics; acks=all and idempotence; the newest feature levels; any number of crashes and " +
+	"power losses, and one lost disk at a time"
 
-// SafeGuarantee says in plain words what the SafeSettings give.
-const SafeGuarantee = "With them, P3, P5, P6 and P7 have no limits. However long a replica is " +
+// DefaultGuarantee says in plain words what the Defaults give.
+const DefaultGuarantee = "With them, no acknowledged record or committed offset is lost, and " +
+	"P3, P5, P6 and P7 have no limits. However long a replica is " +
 	"down, a deleted key stays deleted, a retry is appended once, a read_committed consumer gets " +
 	"no aborted record, and a coordinator returns no outdated offset or assignment."
 
 // Cause is why a waiver can apply.
 type Cause string
 
-// The causes. A run with safe settings may use only the last three.
+// The causes. A run with the defaults may use only the last three.
 const (
-	// Unsafe: the user has left the safe settings, or the faults have exceeded the budget.
+	// Unsafe: the user has left the defaults, or the faults have exceeded the budget.
 	Unsafe Cause = "unsafe-setting"
 	// KafkaRule: replica.coordination.enable is false, or the run is Unsafe too.
 	KafkaRule Cause = "kafka-rule"
@@ -31,7 +31,7 @@ const (
 	Unnoticed Cause = "unnoticed"
 )
 
-// UnsafeWaivers is the name for all waivers that a run with safe settings must not need.
+// UnsafeWaivers is the name for all waivers that a run with the defaults must not need.
 const UnsafeWaivers = "unsafe"
 
 var causes = map[Cause][]Waiver{

@@ -7,7 +7,7 @@ type Promise struct {
 	Holds string `json:"holds"`
 	// Limits are the wrong results that a client may see all the same. Each names its waiver.
 	Limits string `json:"limits,omitempty"`
-	// Unsafe is Limits for those results that need another setting than the SafeSettings.
+	// Unsafe is Limits for those results that need another setting than the Defaults.
 	Unsafe string `json:"unsafe,omitempty"`
 }
 
@@ -18,13 +18,15 @@ func Promises() []Promise {
 			ID: "P1", With: "acks=all, min.insync.replicas of 2 or more, no unclean election",
 			Holds: "an acknowledged record stays at its offset in every later leader's log, " +
 				"through kills, partitions, pauses, and power losses within the budget",
-			Limits: "Records may be lost with other settings (`acks-0`, `acks-1`, " +
-				"`unclean-election`, `leader-superseded`) or beyond the budget " +
-				"(`eligible-died`, `eligible-died-alone`, `power-lost`, `disks-lost`). " +
+			Limits: "A record is lost with the disks of all replicas that have it (`disks-lost`). " +
 				"`retention` and `compaction` delete records.",
+			Unsafe: "Records may be lost with `acks-0`, `acks-1` or an unclean election " +
+				"(`unclean-election`, `leader-superseded`). Without fsync they may be lost in " +
+				"power losses beyond the budget (`eligible-died`, `eligible-died-alone`, " +
+				"`power-lost`).",
 		},
 		{
-			ID: "P2", With: "flush.messages=1",
+			ID: "P2", With: "flush.messages=1, the default",
 			Holds: "durability: the same when all brokers lose power at once",
 		},
 		{
@@ -80,12 +82,13 @@ func Promises() []Promise {
 			Holds: "recovery yields a prefix with every fsynced record; a broker repairs " +
 				"corrupt records while another replica has them, replicates none, and serves " +
 				"none that it has found",
-			Limits: "Consumers get the records of the last 30 s from the page cache unchecked, " +
-				"unless `log.fetch.verify.enable` is true. Recovery truncates a replica " +
+			Limits: "Recovery truncates a replica " +
 				"at corruption that looks like a torn write above the recovery point, or whose " +
 				"offsets or leader epochs no checkpoint has yet. A single replica that rebuilds " +
 				"its producer state from corrupt batches may append a retry twice, or return " +
 				"aborted records.",
+			Unsafe: "With `log.fetch.verify.enable=false`, consumers get the records of the last " +
+				"30 s from the page cache unchecked.",
 		},
 		{
 			ID: "P9", With: "any, after all faults or where no fault has an effect",
@@ -116,12 +119,13 @@ func Promises() []Promise {
 				"documented step destroys it, in partitions and in the metadata log; " +
 				"retention, compaction, deletion and an unclean election that the operator " +
 				"chose are the exceptions",
-			Limits: "An election passes over a disk under Apache Kafka's rule " +
-				"(`kafka-election`), after unclean.recovery.timeout.ms (`replica-absent`), " +
-				"or if no disk shows which of two logs was committed (`logs-diverged`). A " +
+			Limits: "After several lost disks, none may show which of two logs was committed " +
+				"(`logs-diverged`). A " +
 				"backup may have records that its source lost (`backup-source-lost`). " +
 				"Copies of truncated records end at `log.truncated.max.bytes`, and are deleted " +
 				"with their replica.",
+			Unsafe: "An election passes over a disk under Apache Kafka's rule " +
+				"(`kafka-election`), or after an unclean.recovery.timeout.ms (`replica-absent`).",
 		},
 		{
 			ID: "P13", With: "tiered storage",

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/controller"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
@@ -54,7 +55,11 @@ func (c *Cluster) topic(name string) Topic {
 	if t, ok := c.Promises.Topics[name]; ok {
 		return t
 	}
-	return c.Promises.Default
+	t := c.Promises.Default
+	if name == event.MetadataPartition.Topic {
+		t.FlushEveryAppend = false // it has no topic config, and the quorum decides when to fsync
+	}
+	return t
 }
 
 // refreshTopic takes a partition's topic from the newest committed image. What was promised for a
