@@ -57,7 +57,7 @@ func TestHalfOfTheDefaultSeedsRunTheDefaults(t *testing.T) {
 		count++
 		hasOwnFlush := func(t schedule.TopicOptions) bool { return t.FlushMessages != 0 }
 		if o.HasKafkaDefaults() || !o.HasJournal() || slices.ContainsFunc(o.Topics, hasOwnFlush) ||
-			o.Property("log.flush.interval.messages") != "" {
+			o.Property("log.flush.interval.messages") != "" || !o.FlushesEveryAppend(&o.Offsets) {
 			t.Fatalf("seed %d has the properties %v and the topics %+v", seed, o.Properties, o.Topics)
 		}
 	}

@@ -301,6 +301,9 @@ func (n *Node) firstMetadata(version int) []metadata.Record {
 	if metadata.Version(version) >= metadata.VersionELR {
 		records = append(records, &metadata.FeatureLevelRecord{Name: controller.FeatureELR, FeatureLevel: 1})
 	}
+	if !n.Cluster.schedule.Options.HasKafkaDefaults() {
+		records = append(records, formerMinISR())
+	}
 	if n.Cluster.schedule.Options.HasNatives() {
 		records = append(records, &metadata.FeatureLevelRecord{Name: GroupVersion, FeatureLevel: 1})
 	}

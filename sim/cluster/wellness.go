@@ -27,7 +27,10 @@ func (c *Cluster) Ailment() string {
 	if id := c.fenced(); id >= 0 {
 		return fmt.Sprintf("broker %d is fenced", id)
 	}
-	return c.partitionAilment()
+	if ailment := c.partitionAilment(); ailment != "" {
+		return ailment
+	}
+	return c.defaultsAilment()
 }
 
 // fenced is a broker that the newest metadata has fenced; -1 if there is none.

@@ -52,7 +52,7 @@ func (p *procedure) damageFile(n *cluster.Node) bool {
 	o := &p.plan.Options
 	state := cmp.Or(p.strike.Fault.State, pick(p.stream("state"), schedule.NodeStates...))
 	isNoticed := p.repairs.Scrubs() &&
-		(state != schedule.NodeRunning || o.Property(config.KeyVerifyFetches) == "true")
+		(state != schedule.NodeRunning || o.Value(config.KeyVerifyFetches) == "true")
 	if !ok || !isNoticed || !n.IsServing() || !p.allows(p.strike, n) || !p.mayReplace(n) ||
 		slices.ContainsFunc(d.partitions(), hasFewCopies) || !p.claim(p.strike, "disk "+n.Name) {
 		return false

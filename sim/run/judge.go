@@ -177,6 +177,9 @@ func promiseRecovery(p *check.Promises, o *schedule.Options) {
 // defaultTopic is what the brokers' defaults promise of a topic that a client creates.
 func defaultTopic(o *schedule.Options) check.Topic {
 	minISR, _ := strconv.Atoi(o.Value("min.insync.replicas"))
+	if o.Cluster.Metadata > 0 && !o.HasKafkaDefaults() {
+		minISR = 1 // until the controller has raised what the older cluster stored
+	}
 	return check.Topic{
 		MinISR:           minISR,
 		Unclean:          o.Property("unclean.leader.election.enable") == "true",
