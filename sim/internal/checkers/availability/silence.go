@@ -125,6 +125,9 @@ func (a *Checker) checkCommits() {
 		return
 	}
 	img := a.Cluster.NewestImage()
+	if img == nil { // the only node has not loaded its metadata again
+		return
+	}
 	img.Partitions(func(p *metadata.Partition) bool {
 		if slices.Contains(p.ISR, returned) || !a.canCommit(p) || !a.followersKnowEpoch(p) {
 			return true
