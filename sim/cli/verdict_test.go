@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,9 +17,12 @@ func TestVerdictOfAFileThatNotepadSaved(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	code, out, stderr := call("verdict", file, "--seeds", "1", "--links")
+	code, out, stderr := call("verdict", file, "--seeds", "1", "--links", "--model", "kafka")
 	if code != exitOK || stderr != "" {
 		t.Fatalf("exit code %d: %s", code, stderr)
+	}
+	if !strings.HasPrefix(out, "Model: Apache Kafka") {
+		t.Errorf("the model is not named first in\n%s", out)
 	}
 	for _, want := range []string{"1 broker", "a machine loses power", "What would help most", "lockstep replay lockstep.html#s="} {
 		if !strings.Contains(out, want) {
@@ -54,5 +58,42 @@ func TestVerdictJoinsItsRackFlags(t *testing.T) {
 		"--rack-rtt", "60ms", "--client-rack", "r4")
 	if want := `--client-rack: no rack "r4"`; code == exitOK || !strings.Contains(stderr, want) {
 		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}
+
+func TestVerdictOfAPlainFileNamesItsModelAndKeepsThePromise(t *testing.T) {
+	const node = "node.id=1\nprocess.roles=broker,controller\ncontroller.quorum.voters=1@a:9093"
+	for name, row := range map[string]struct {
+		file  string
+		flags []string
+		model string
+		lossy []verdict.Trouble
+	}{
+		"one node":    {node, nil, "lockstepd", []verdict.Trouble{verdict.Disk}},
+		"three nodes": {node + ",2@b:9093,3@c:9093", nil, "lockstepd", nil},
+		"Apache Kafka": {node, []string{"--model", "kafka"}, "kafka",
+			[]verdict.Trouble{verdict.Host, verdict.Disk, verdict.Power}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			file := filepath.Join(t.TempDir(), "server.properties")
+			if err := os.WriteFile(file, []byte(row.file), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			args := append([]string{"verdict", file, "--seeds", "2", "--json"}, row.flags...)
+			code, out, stderr := call(args...)
+			var r verdict.Report
+			if err := json.Unmarshal([]byte(out), &r); code != exitOK || err != nil {
+				t.Fatalf("exit code %d, %v: %s%s", code, err, out, stderr)
+			}
+			var lossy []verdict.Trouble
+			for _, trouble := range r.Rows {
+				if trouble.Loss.Seen > 0 {
+					lossy = append(lossy, trouble.Trouble)
+				}
+			}
+			if r.Model != row.model || !slices.Equal(lossy, row.lossy) {
+				t.Errorf("model %s loses in %v, want %s and %v", r.Model, lossy, row.model, row.lossy)
+			}
+		})
 	}
 }
