@@ -121,6 +121,9 @@ func (t TopicConfig) appendChain(chain []Entry, k *Key) []Entry {
 	return t.config.appendBrokerChain(chain, k.Synonyms[0].Name, t.dynamic)
 }
 
+// HasKafkaDefaults is that of the node's configuration.
+func (t TopicConfig) HasKafkaDefaults() bool { return t.config.HasKafkaDefaults() }
+
 // Told is Chain as Kafka tells it.
 func (t TopicConfig) Told(key string) []Entry {
 	chain := t.Chain(key)
