@@ -280,6 +280,9 @@ const (
 	// ReplicationRaised: the controller has raised min.insync.replicas, or adds replicas to an
 	// internal topic. Note: a sentence
 	ReplicationRaised
+	// CopyExpired: retention is about to delete records that a log has set aside. Note: the file,
+	// relative to the log's directory
+	CopyExpired
 
 	numKinds
 )
@@ -362,6 +365,7 @@ var kindNames = [numKinds]string{
 	BatchOversized: "batch-oversized", MemoryShort: "memory-short",
 
 	ReplicationRaised: "replication-raised",
+	CopyExpired:       "copy-expired",
 }
 
 func (k Kind) String() string { return kindNames[k] }

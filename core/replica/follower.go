@@ -271,6 +271,7 @@ func (f *following) append(batches []byte, frame *network.Frame) {
 	if f.p.throttled.following {
 		f.p.m.throttles.follower.Record(f.p.m.loop.Now(), len(batches))
 	}
+	storage.CatchUpTo(f.p.log, f.leaderHW)
 	a := f.p.m.newFollowerAppend(f)
 	_, err := f.p.log.AppendAsFollower(batches, frame, a.onWritten)
 	if err == storage.ErrUnexpectedOffset && f.startWithin(batches) {

@@ -298,6 +298,7 @@ func (v *move) append(b []byte, first int64) {
 	if first < future.NextOffset() && future.NextOffset() == future.LogStartOffset() {
 		future.StartWithBatch(first, ignoreResult)
 	}
+	storage.CatchUpTo(future, v.p.log.HighWatermark())
 	if _, err := future.AppendAsFollower(b, nil, v.then); err != nil {
 		v.later()
 	}

@@ -64,18 +64,27 @@ func (p *Partition) repair() {
 		*r = repairing{}
 		return
 	}
-	p.log.AcceptIncompleteProducers(len(p.Replicas()) == 1)
+	p.log.AcceptIncompleteProducers(len(p.Replicas()) == 1 && !p.log.Config().HasOwnDefaults)
 	if r.owesHandOver && p.handsOverIf(CorruptLog) {
 		r.owesHandOver = false
 	}
 	p.log.Repair(p.fetchCopies, func(repaired int, err error) {
 		p.m.corruption.Repaired += int64(repaired)
 		if errors.Is(err, storage.ErrNoGoodCopy) && p.isOnline() {
-			p.emit(event.RepairFailed, -1, -1, err.Error())
+			p.emit(event.RepairFailed, -1, -1, err.Error()+p.waitingClients())
 		}
 		p.m.loop.AfterFunc(r.backoff, p.repair)
 		r.backoff = min(2*r.backoff, mostRepairBackoff)
 	})
+}
+
+// waitingClients completes the note of a failed repair.
+func (p *Partition) waitingClients() string {
+	if p.log.Config().HasOwnDefaults && p.log.IsRebuilding() {
+		return "; idempotent producers and read_committed consumers wait until these offsets " +
+			"are repaired, or removed with lockstepd verify --cut"
+	}
+	return ""
 }
 
 // fetchCopies is a storage.RepairSource.

@@ -30,6 +30,7 @@ type dueStep int8
 const (
 	expiresLocal dueStep = iota
 	expiresRemote
+	expiresCopies
 	endsTiering
 	offloads // see offload.go
 	dueSteps
@@ -109,6 +110,7 @@ func (p *Partition) confirmsRetention() bool { return p.m.cfg.Coordination && !p
 // returns. done does not wait for the segments that need a barrier.
 func (p *Partition) DeleteOldSegments(done func()) {
 	log, then := p.log, func(error) { done() }
+	p.deleteOldCopies()
 	if !p.confirmsRetention() {
 		log.DeleteOldSegments(then)
 		return
@@ -117,6 +119,17 @@ func (p *Partition) DeleteOldSegments(done func()) {
 		p.whenSettingsHold(expiresLocal, func() { p.log.DeleteOldSegmentsBelow(upTo, ignoreResult) })
 	}
 	log.DeleteOldSegmentsBelow(log.LogStartOffset(), then)
+}
+
+// deleteOldCopies applies retention to the records that the log has set aside.
+func (p *Partition) deleteOldCopies() {
+	switch remove := storage.ExpiredCopies(p.log); {
+	case remove == nil:
+	case p.confirmsRetention():
+		p.whenSettingsHold(expiresCopies, remove)
+	default:
+		remove()
+	}
 }
 
 // ExpireRemote moves a leader's log start past remote segments that retention does not keep.

@@ -205,3 +205,29 @@ func TestRemoteRetentionDecidesAgainAfterItsBarrier(t *testing.T) {
 		s.expectStart(want)
 	}
 }
+
+func TestCopiesExpireOnlyAfterABarrier(t *testing.T) {
+	const name = "t-0/truncated/00000000000000000000.to-1.epoch-1.log"
+	s := newSettingsScene(t, false)
+	n := s.nodes[1]
+	s.mustProduce(n, 1, "a")
+	s.do(func(p *Partition) { p.log.CopyTail(0, -1, func(storage.TailCopy, error) {}) })
+	s.do(func(p *Partition) {
+		c := p.log.Config()
+		c.HasOwnDefaults, c.RetentionMs = true, 500
+		p.log.SetConfig(c)
+	})
+	for range 2 {
+		s.do(func(p *Partition) { p.DeleteOldSegments(func() {}) })
+	}
+	for len(s.barriers) > 0 {
+		if n.disk.Peek(name) == nil {
+			t.Fatalf("before a barrier the broker has %v", n.disk.Names())
+		}
+		s.respond()
+		s.catchUp()
+	}
+	if n.disk.Peek(name) != nil || n.count(event.CopyExpired) != 1 {
+		t.Errorf("after the barrier the broker has %v", n.disk.Names())
+	}
+}

@@ -23,4 +23,7 @@ func (s *segment) learnFirst(done func(error)) {
 }
 
 // learnAge has the segment that takes the next batches go on ageing where it was before the restart.
-func (p *opener) learnAge(next func(error)) { p.log.active.learnFirst(next) }
+func (p *opener) learnAge(next func(error)) {
+	p.log.writeTimes.load()
+	p.log.active.learnFirst(next)
+}

@@ -65,6 +65,7 @@ func (l *Log) AppendMarker(b record.Batch, epoch int32, version int16, done func
 
 // appendNext appends a batch that was checked.
 func (l *Log) appendNext(b record.Batch, epoch int32, frame *network.Frame, done func(error)) AppendInfo {
+	l.silence.catchUpEnd = 0
 	b.SetBaseOffset(l.next)
 	b.SetLeaderEpoch(epoch)
 	l.add(b, frame)
@@ -191,6 +192,7 @@ func (l *Log) add(b record.Batch, frame *network.Frame) {
 	if seg.size == 0 {
 		l.manifest.saveSoon()
 	}
+	l.writeTimes.noteWrite()
 	seg.add(b, l.indexInterval())
 	if seg.since == int64(len(b)) { // the batch has an index entry
 		l.countIndex(seg)
@@ -239,6 +241,7 @@ func (l *Log) applyToProducers(b record.Batch) {
 		l.noteAborted(t)
 		l.countAborted(t)
 	}
+	l.silence.onAppend(b)
 	l.countProducers(was)
 }
 

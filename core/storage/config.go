@@ -58,6 +58,13 @@ type LogConfig struct {
 	MinCompactionLagMs int64
 	MaxCompactionLagMs int64 // Never: no limit
 
+	// HasOwnDefaults is false with defaults.profile=kafka. It turns on producertimes.go,
+	// copyretention.go, and the keeping of write times.
+	HasOwnDefaults bool
+	// RetainsFromWrite says that RetentionMs is the default, and also counts from a segment's last
+	// write (writetime.go). It needs HasOwnDefaults.
+	RetainsFromWrite bool
+
 	TruncatedMaxBytes int64 // log.truncated.max.bytes; -1: no limit
 
 	// Tiered is remote.storage.enable. RetentionBytes and RetentionMs then concern both tiers.

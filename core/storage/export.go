@@ -12,6 +12,7 @@ import (
 type ExportedSegment struct {
 	Base, End    int64
 	MaxTimestamp int64        // as SegmentInfo.NewestMs
+	WrittenMs    int64        // the time of its last write; 0: not known
 	Log          disk.Region  // the caller closes its File
 	Epochs       []EpochEntry // of the segment's offsets; the first starts at Base
 
@@ -137,7 +138,7 @@ func (x *export) result() *ExportedSegment {
 	file := unwrapped(g.file)
 	file.Retain()
 	return &ExportedSegment{
-		Base: g.base, End: x.end, MaxTimestamp: made.newest(),
+		Base: g.base, End: x.end, MaxTimestamp: made.newest(), WrittenMs: g.writtenMs,
 		Log:    disk.Region{File: file, Len: int(g.size)},
 		Epochs: segmentEpochs(known.entries, x.epochs.entries, g.base),
 

@@ -49,10 +49,10 @@ func (r *retention) checkExpired(gone []*segment) {
 	if !l.env.Buggify.Costly() {
 		return
 	}
-	left := l.segments.certain()
+	left, now := l.segments.certain(), l.env.Loop.UnixMilli()
 	for _, g := range gone {
 		left -= g.certain()
-		isOld := c.RetentionMs >= 0 && l.env.Loop.UnixMilli()-g.newest() > c.RetentionMs
+		isOld := c.RetentionMs >= 0 && now-l.writeTimes.retainedSince(g, now) > c.RetentionMs
 		isExcess := c.RetentionBytes >= 0 && left >= c.RetentionBytes
 		l.assert(isOld || isExcess || l.endOf(g) <= l.logStart,
 			"a segment is deleted within retention.ms and retention.bytes")

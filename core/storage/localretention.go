@@ -142,9 +142,13 @@ func (r *retention) noteSizes() {
 
 // localAgeMs is the age of a segment's newest record, but at least the time for which the segment
 // has not grown. Otherwise one timestamp in the future would keep all later segments on disk
-// (KAFKA-20609).
-func (r *retention) localAgeMs(g *segment) int64 {
-	age := r.log.env.Loop.UnixMilli() - g.newest()
+// (KAFKA-20609). The age is for a limit, which may be the default of retention.ms.
+func (r *retention) localAgeMs(g *segment, limitMs int64) int64 {
+	now, since := r.log.env.Loop.UnixMilli(), g.newest()
+	if limitMs == r.log.config.RetentionMs {
+		since = r.log.writeTimes.retainedSince(g, now)
+	}
+	age := now - since
 	if g.size > 0 && g.seen.size == g.size {
 		age = max(age, r.log.env.Loop.Now().Sub(g.seen.at).Milliseconds())
 	}
@@ -153,8 +157,10 @@ func (r *retention) localAgeMs(g *segment) int64 {
 
 // exceedsLocalRetention reports whether a segment with so many bytes after it is to leave the disk.
 func (r *retention) exceedsLocalRetention(g *segment, after int64) bool {
-	c, age := &r.log.config, r.localAgeMs(g)
-	exceeds := func(bytes, ms int64) bool { return bytes >= 0 && after >= bytes || ms >= 0 && age > ms }
+	c := &r.log.config
+	exceeds := func(bytes, ms int64) bool {
+		return bytes >= 0 && after >= bytes || ms >= 0 && r.localAgeMs(g, ms) > ms
+	}
 	return r.log.isFull() || exceeds(c.LocalRetentionBytes, c.LocalRetentionMs) ||
 		exceeds(c.RetentionBytes, c.RetentionMs)
 }

@@ -48,6 +48,7 @@ type Log struct {
 	producers producers
 	rebuilder rebuilder
 	snapshots snapshotFiles
+	silence   silence
 	// mayBeUnmarked: the transaction indexes may have a transaction without a marker; see EndOfAnswer.
 	mayBeUnmarked bool
 
@@ -87,6 +88,8 @@ type Log struct {
 	roller     roller
 	truncator  truncator
 	retention  retention
+	copies     copyRetention
+	writeTimes writeTimes
 	closed     bool
 	deleted    bool // Delete was called; implies closed
 	failure    error
@@ -118,6 +121,7 @@ func newLog(e *env.Env, o *OpenOptions) *Log {
 	l.relinker.log, l.corruption.log, l.checkpoint.log, l.snapshots.log = l, l, l, l
 	l.syncer.log, l.roller.log, l.truncator.log, l.rebuilder.log = l, l, l, l
 	l.upkeep.log, l.retention.log, l.inspector.log, l.manifest.log = l, l, l, l
+	l.copies.log, l.silence.log, l.writeTimes.log = l, l, l
 	l.fresh.age = time.Duration(e.Buggify.Threshold("storage/fresh-seconds", freshSeconds)) * time.Second
 	return l
 }

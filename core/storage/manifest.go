@@ -34,15 +34,17 @@ const manifestVersion = 0
 // removableEntry stands in the place of an epoch, before manifest.removable. An entry of 0 comes
 // first and stands for manifest.hasGap: release 1.5.0 writes none, and reads it without effect.
 // A negative entry has the negated flags, and manifest.removable follows it even if that is 0.
-// With hasBatchSums, two entries for each segment lie between the two.
+// With hasBatchSums, two entries for each segment lie between the two, and then two more with
+// hasWriteTimes. A release that does not know a flag reads its entries without effect.
 const removableEntry = -2
 
 // manifestFlags are the bits of such an entry.
 type manifestFlags int64
 
 const (
-	listsAll     manifestFlags = 1 // see recovery.Complete
-	hasBatchSums manifestFlags = 4 // only in the file
+	listsAll      manifestFlags = 1 // see recovery.Complete
+	hasBatchSums  manifestFlags = 4 // only in the file
+	hasWriteTimes manifestFlags = 8 // likewise
 )
 
 // manifest is the content of a ManifestFile.
@@ -63,6 +65,8 @@ type description struct {
 	sums segmentSums
 
 	maxTimestamp, maxTimestampOffset int64
+
+	written writeTime // also of an unsettled segment
 }
 
 // unsettled is the size of a segment that may still grow, or is not durable yet.
@@ -129,12 +133,19 @@ func (m *manifest) marshal(p event.Partition) []byte {
 	if slices.ContainsFunc(m.segments, hasSum) {
 		flags |= hasBatchSums
 	}
+	if slices.ContainsFunc(m.segments, func(d description) bool { return d.written.ms != 0 }) {
+		flags |= hasWriteTimes
+	}
 	if flags != 0 {
 		put(removableEntry, -int64(flags))
 	}
 	for i := 0; flags&hasBatchSums != 0 && i < len(m.segments); i++ {
 		sums := &m.segments[i].sums
 		put(removableEntry, sums.batches.pack(), removableEntry, batchSum(sums.lastBatch).pack())
+	}
+	for i := 0; flags&hasWriteTimes != 0 && i < len(m.segments); i++ {
+		t := m.segments[i].written
+		put(removableEntry, t.ms, removableEntry, t.content)
 	}
 	if m.removable > 0 || flags != 0 {
 		put(removableEntry, m.removable)
@@ -177,12 +188,7 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 			m.epochs = append(m.epochs, EpochEntry{int32(key), offset})
 		case offset < 0:
 			m.flags = manifestFlags(-offset)
-			for i := 0; m.flags&hasBatchSums != 0 && i < len(m.segments); i++ {
-				next() // removableEntry
-				m.segments[i].sums.batches = unpackBatchSum(next())
-				next()
-				m.segments[i].sums.lastBatch = lastBatch(unpackBatchSum(next()))
-			}
+			m.parseFlagged(next)
 		default:
 			m.removable, m.hasGap = offset, m.hasGap || offset == 0 && m.flags == 0
 		}
@@ -190,6 +196,21 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 	if err != nil {
 		return manifest{}, err
 	}
-	m.flags &^= hasBatchSums
+	m.flags &^= hasBatchSums | hasWriteTimes
 	return m, nil
+}
+
+// parseFlagged reads the entries that the flags announce for each segment.
+func (m *manifest) parseFlagged(next func() int64) {
+	entry := func() int64 {
+		next() // removableEntry
+		return next()
+	}
+	for i := 0; m.flags&hasBatchSums != 0 && i < len(m.segments); i++ {
+		m.segments[i].sums.batches = unpackBatchSum(entry())
+		m.segments[i].sums.lastBatch = lastBatch(unpackBatchSum(entry()))
+	}
+	for i := 0; m.flags&hasWriteTimes != 0 && i < len(m.segments); i++ {
+		m.segments[i].written = writeTime{entry(), entry()}
+	}
 }

@@ -219,7 +219,7 @@ func TestAManifestParsesOnlyUnchangedAndInItsOwnLog(t *testing.T) {
 		for _, v := range rapid.SliceOf(rapid.Int64()).Draw(t, "values") {
 			batches := batchSum{v>>40&0xffff + 1, uint32(v)}
 			sums := segmentSums{1, 2, 3, 4, uint32(v), batches, lastBatch{v >> 50 & 0xff, 5}}
-			m.segments = append(m.segments, description{v, v + 1, sums, -1, v})
+			m.segments = append(m.segments, description{v, v + 1, sums, -1, v, writeTime{}})
 			m.epochs = append(m.epochs, EpochEntry{int32(uint32(v) >> 1), v}) // never negative
 			m.removable = max(v, 0)
 		}

@@ -42,6 +42,7 @@ type ProducerState struct {
 	Epoch            int16
 	batches          [batchesKept]ProducerBatch // oldest first
 	count            int8
+	heard            lastHeard
 }
 
 // Batches are the last batches, oldest first.
@@ -271,9 +272,13 @@ func (s *producers) firstUnstable(highWatermark int64) int64 {
 }
 
 // expire forgets the producers that have been idle for maxIdleMs and have no open transaction.
-func (s *producers) expire(nowMs, maxIdleMs int64) {
-	maps.DeleteFunc(s.verifications, func(_ int64, v *verification) bool { return nowMs-v.startedMs >= maxIdleMs }) // order: likewise
-	maps.DeleteFunc(s.states, func(_ int64, p *ProducerState) bool { return p.expired(nowMs, maxIdleMs) })          // order: independent deletions
+func (s *producers) expire(nowMs, maxIdleMs int64, isSilent func(*ProducerState) bool) {
+	isOld := func(_ int64, v *verification) bool { return nowMs-v.startedMs >= maxIdleMs }
+	isIdle := func(_ int64, p *ProducerState) bool {
+		return isSilent(p) && p.expired(nowMs, maxIdleMs)
+	}
+	maps.DeleteFunc(s.verifications, isOld) // order: independent deletions
+	maps.DeleteFunc(s.states, isIdle)       // order: likewise
 }
 
 func (p *ProducerState) expired(nowMs, maxIdleMs int64) bool {

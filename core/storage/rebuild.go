@@ -100,6 +100,7 @@ func (u *rebuilder) adopt(p producers) {
 	l := u.log
 	p.guards = l.producers.guards // none is given twice
 	p.forgotten = l.producers.forgotten
+	p.keepWatched(u.remembered)
 	l.env.State.Main(statelimit.Producers).Touch()
 	l.producers, u.isRunning = p, false
 	for _, b := range u.missed {
@@ -124,8 +125,8 @@ func (u *rebuilder) load(start, upTo int64, aborted func(AbortedTxn), done func(
 			return
 		}
 		first := l.segments.first().base
-		if l.env.MayExpire() {
-			p.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs)
+		if l.env.MayExpire() && !l.config.HasOwnDefaults {
+			p.expire(l.env.Loop.UnixMilli(), l.config.ProducerIDExpirationMs, l.silence.isLong)
 		}
 		visit := func(b record.Batch) {
 			t, ok := p.replay(b)

@@ -400,5 +400,5 @@ func (r *repair) keepCorrupt(done func(error)) {
 		func(next func(error)) {
 			renameFile(d, l.pathOf(r.seg.base, logSuffix), r.keptName(), next)
 		},
-		func(next func(error)) { d.SyncDir(l.path(corruptDir), next) })
+		func(next func(error)) { l.copies.note(corruptDir); d.SyncDir(l.path(corruptDir), next) })
 }

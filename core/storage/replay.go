@@ -37,7 +37,7 @@ type incomplete struct {
 
 // AcceptIncompleteProducers says whether the log serves idempotent producers and read_committed
 // consumers although its producer states lack corrupt batches. That can duplicate records and expose
-// aborted ones, so it is only for a log that no other replica can repair.
+// aborted ones, so it is only for defaults.profile=kafka and a log that no replica can repair.
 func (l *Log) AcceptIncompleteProducers(isAccepted bool) { l.incomplete.isAccepted = isAccepted }
 
 // walkProducers is walk for the replay of p. A repair leaves a gap for corrupt batches below the

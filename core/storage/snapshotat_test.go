@@ -117,7 +117,7 @@ func TestAnInterruptedCloseKeepsTheOnlySnapshot(t *testing.T) {
 		n.append(l, producerBatch(0, 0, 1, 1, n.loop.UnixMilli()-90_000, 8, 0, 0), 0)
 		l.SetHighWatermark(2)
 		n.must("retention", l.DeleteOldSegments)
-		l.producers.expire(n.loop.UnixMilli(), 80_000)
+		l.producers.expire(n.loop.UnixMilli(), 80_000, l.silence.isLong)
 		l.Close(func(error) {})
 		more = n.killAfter(step)
 		n.open(o)

@@ -342,7 +342,7 @@ func TestASegmentThatIsTruncatedAndFilledAgainIsYoung(t *testing.T) {
 	s.log.TruncateTo(s.log.NextOffset()-1, func(error) {})
 	s.settle(s.log)
 	add()
-	if age := s.log.retention.localAgeMs(s.log.active); age > 10_000 {
+	if age := s.log.retention.localAgeMs(s.log.active, 0); age > 10_000 {
 		t.Errorf("the segment is %d ms old", age)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // A replica copies records before it truncates them if they may be the last copy of committed
 // records. The copies are segment files in a subdirectory of the log, which kafka-dump-log reads and
-// no broker does. The broker never removes one.
+// no broker does. They expire: see copyretention.go.
 const (
 	truncatedDir  = "truncated"
 	unfinished    = "unfinished" + logSuffix // the copy that is being written
@@ -51,6 +51,9 @@ func (l *Log) CopyTail(offset, maxBytes int64, done func(TailCopy, error)) {
 		wasStale := c.isStale()
 		if c.fail("copy the tail", err); err != nil && wasStale {
 			err = ErrTruncated
+		}
+		if c.file != nil {
+			l.copies.note(truncatedDir)
 		}
 		done(c.result, err)
 	}

@@ -327,12 +327,12 @@ func TestMarkerIsASignOfLife(t *testing.T) {
 	if _, err := l.AppendMarker(m, 0, 1, nil); err != nil {
 		t.Fatal(err)
 	}
-	l.producers.expire(now+999, 1000)
+	l.producers.expire(now+999, 1000, l.silence.isLong)
 	old := record.BuildMarker(1, 0, record.Marker{CoordinatorEpoch: 4}, now)
 	if _, err := l.AppendMarker(old, 0, 1, nil); err != kerr.TransactionCoordinatorFenced {
 		t.Errorf("marker of an old coordinator: %v", err)
 	}
-	l.producers.expire(now+1000, 1000)
+	l.producers.expire(now+1000, 1000, l.silence.isLong)
 	if len(l.Producers()) != 0 {
 		t.Error("known for ever")
 	}
@@ -360,7 +360,8 @@ func TestTransactionThatWasCompactedAwayIsOver(t *testing.T) {
 	if _, aborted := p.update(gone); aborted {
 		t.Error("a producer without a transaction has one aborted")
 	}
-	if p.expire(gone.MaxTimestamp()+10, 20); p.get(8).Epoch != 3 {
+	isSilent := func(*ProducerState) bool { return true }
+	if p.expire(gone.MaxTimestamp()+10, 20, isSilent); p.get(8).Epoch != 3 {
 		t.Error("a producer is forgotten before its time if all that is left of it is an emptied marker")
 	}
 }

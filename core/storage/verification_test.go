@@ -126,7 +126,7 @@ func TestTheLowestSequenceTriedComesFirst(t *testing.T) {
 	if err := l.CheckVerified(txnBatch(1, 0, 7, 1, 1), guard); err != nil {
 		t.Error(err)
 	}
-	l.producers.expire(n.env.Loop.UnixMilli()+1000, 1000)
+	l.producers.expire(n.env.Loop.UnixMilli()+1000, 1000, l.silence.isLong)
 	if err := l.CheckVerified(txnBatch(1, 0, 7, 1, 1), guard); err != kerr.InvalidTxnState {
 		t.Errorf("a question that nobody answered for long: %v", err)
 	}

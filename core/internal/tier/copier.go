@@ -2,6 +2,7 @@ package tier
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"slices"
@@ -280,7 +281,8 @@ func (c *copier) prepare(x *storage.ExportedSegment, checksums []byte) {
 	c.abandon()
 	s := remotelog.Segment{
 		Partition: c.t.id, Start: x.Base, End: x.End - 1, Broker: m.cfg.NodeID,
-		MaxTimestamp: x.MaxTimestamp, EventTime: m.env.Loop.UnixMilli(), Size: int32(x.Log.Len),
+		MaxTimestamp: x.MaxTimestamp, Size: int32(x.Log.Len),
+		EventTime:  cmp.Or(x.WrittenMs, m.env.Loop.UnixMilli()), // see retainedSince
 		NoTxnIndex: len(x.TxnIndex) == 0,
 	}
 	binary.BigEndian.PutUint64(s.ID[:], m.random.Uint64()>>1) // in base64 it begins with no dash

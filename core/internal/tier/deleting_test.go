@@ -7,6 +7,7 @@ import (
 
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
+	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/disk/simstore"
 )
 
@@ -43,6 +44,27 @@ func TestRetentionMsDeletesTheSegmentsWhoseNewestRecordIsOlder(t *testing.T) {
 	r.reconfigure()
 	r.expect(10, 20, 10)
 	r.expectEvents(event.RemoteSegmentDeleted, 1, belowLogStart)
+}
+
+func TestDefaultRetentionKeepsARemoteSegmentAfterItsLastWrite(t *testing.T) {
+	r := newRig(t, func(r *rig) {
+		c := &r.logConfig
+		c.HasOwnDefaults, c.RetainsFromWrite, c.RetentionMs = true, true, time.Hour.Milliseconds()
+	})
+	for range 10 {
+		b := record.NewBuilder(nil, record.BatchOptions{ProducerID: -1, BaseTimestamp: 1})
+		b.Append(1, nil, make([]byte, batchSize-record.HeaderSize-9))
+		r.append(b.Build())
+	}
+	r.World.JumpWallClocks(40 * time.Minute) // before the segment is closed and copied
+	r.produce(1)
+	r.Until("the segment is remote", func() bool { return r.log().LocalStartOffset() == 10 })
+	r.restart()
+	r.settle()
+	r.expect(0, 10, 0)
+	r.World.JumpWallClocks(30 * time.Minute)
+	r.settle()
+	r.expect(10, 10)
 }
 
 func TestSegmentIsDeletedOnlyIfAllOfItIsBelowTheLogStart(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"sort"
+
+	"github.com/lockstep/lockstep/core/storage"
 )
 
 // applyRetention moves the leader's log start past the remote segments that retention.ms or
@@ -22,7 +24,7 @@ func (t *partition) expiredUpTo() int64 {
 	}
 	now := t.m.env.Loop.UnixMilli()
 	for _, s := range v.chain {
-		isOld := cfg.RetentionMs >= 0 && now-s.MaxTimestamp > cfg.RetentionMs
+		isOld := cfg.RetentionMs >= 0 && now-s.retainedSince(&cfg) > cfg.RetentionMs
 		isExcess := cfg.RetentionBytes >= 0 && sizes.from(s.end) >= cfg.RetentionBytes
 		if s.Start >= log.LocalStartOffset() || s.end > log.HighWatermark() || !isOld && !isExcess {
 			break
@@ -30,6 +32,15 @@ func (t *partition) expiredUpTo() int64 {
 		start = max(start, s.end)
 	}
 	return start
+}
+
+// retainedSince is the time from which retention.ms counts. The EventTime of a segment's first
+// record is that of its last write, or of its copy if the leader knew no other.
+func (s *segment) retainedSince(cfg *storage.LogConfig) int64 {
+	if cfg.RetainsFromWrite {
+		return max(s.MaxTimestamp, s.EventTime)
+	}
+	return s.MaxTimestamp
 }
 
 // piece is a range of committed offsets whose size is known.

@@ -244,14 +244,16 @@ var eventLines = [event.NumKinds]eventLine{
 		"%s has records of %d stray partitions, which the broker does not use and "+
 			"has set aside earlier: see its directories *-stray", note, length),
 	event.RecordsSetAside: says(loggerLog, levelError,
-		"truncated %s to offset %d, and moved %d valid records out of the log: %s. Remove that "+
-			"directory when the records are no longer needed", partition, offset, length, note),
+		"truncated %s to offset %d, and moved %d valid records out of the log: %s. Save that "+
+			"directory if you need the records: retention may delete it", partition, offset, length, note),
+	event.CopyExpired: says(loggerLog, levelInfo,
+		"deleting %s/%s: this copy of removed records has expired by retention.ms", partition, note),
 	event.RecordsCorrupt: {logger: loggerLog, level: levelError, text: recordsCorrupt},
 	event.FileCorrupt:    {logger: loggerLog, level: levelWarn, text: fileCorrupt},
 	event.JournalReplayed: says(loggerLog, levelInfo,
 		"replayed the journal of %s: %d appends to %d segments", note, length, offset),
 	event.RecordsRepaired: says(loggerLog, levelWarn,
-		"%s. The corrupt segment is kept as %s; remove it when it is no longer needed",
+		"%s. The corrupt segment is kept as %s, until you or retention delete it",
 		repairOutcome, note),
 	event.RepairFailed: repeating(says(loggerLog, levelError,
 		"cannot repair the corrupt records of %s: %s. The broker keeps all other records, and "+

@@ -46,6 +46,7 @@ var actions = []struct {
 	{kinds{event.ReplicaRemoved, event.CommittedSetAside}, "I21"},
 	{kinds{event.Recovered, event.RecordsSetAside, event.SegmentRolled}, "I13"},
 	{kinds{event.LogStartMoved}, "I14 I35"},
+	{kinds{event.CopyExpired}, "I14"},
 	{kinds{event.CleaningBegan, event.BatchRetained, event.SegmentsReplaced}, "I11"},
 	{kinds{event.RecordsCorrupt, event.RecordsRepaired, event.FetchRejected}, "I47"},
 	{kinds{event.LogDirFailed, event.LogDirOffline, event.ReplicaOffline}, "LV"},
