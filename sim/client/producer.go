@@ -173,6 +173,7 @@ func (l *Lane) Add(count int) {
 	p := l.Producer
 	b := l.newBatch()
 	*b = Batch{Lane: l, First: l.Counter, Count: count, session: -1, data: b.data[:0], Timestamp: p.Loop.UnixMilli(), made: p.Loop.Now()}
+	b.Timestamp -= p.o.Backfill.Milliseconds()
 	l.Number(b)
 	l.Batches = append(l.Batches, b)
 	p.all.Attempted(p, b)

@@ -136,7 +136,7 @@ func promisesOf(s *schedule.Schedule) check.Promises {
 		p.ProducerExpiry = time.Duration(ms) * time.Millisecond
 	}
 	promiseRecovery(&p, o)
-	p.HasJournal = o.HasJournal()
+	p.HasJournal, p.HasOwnDefaults = o.HasJournal(), !o.HasKafkaDefaults()
 	var ahead, behind int64 // the largest errors of a clock, in ms
 	for i := range s.Faults {
 		switch f := &s.Faults[i]; {

@@ -29,6 +29,30 @@ func (d *drawing) producerExpiry(r *rand.Rand) {
 	}
 }
 
+// backfillAge is beyond the default of retention.ms and any seed's producer.id.expiration.ms.
+const backfillAge = 26 * 24 * time.Hour
+
+// mayBackfill reports whether brokers must accept and keep records with old timestamps.
+func mayBackfill(o *Options) bool {
+	expires := func(t TopicOptions) bool { return t.Retention > 0 }
+	return !o.HasKafkaDefaults() && !slices.ContainsFunc(o.Topics, expires) &&
+		o.Cluster.Admin.Configs == 0 && o.Property("log.message.timestamp.before.max.ms") == ""
+}
+
+// backfill has producers replay old events, and brokers check their retention meanwhile.
+func (d *drawing) backfill(r *rand.Rand) {
+	if d.restores() {
+		return
+	}
+	all, c := d.Options.Producers, &d.Options.Cluster
+	for i := range all {
+		if i == 0 || r.IntN(4) > 0 {
+			all[i].Backfill = backfillAge
+		}
+	}
+	c.RetentionCheck = min(cmp.Or(c.RetentionCheck, time.Second), time.Second)
+}
+
 // offsetsExpiry sets the shortest retention, which giveIdleTime waits for. A clock that jumps would
 // also expire the offsets of a group whose members have just crashed. A scrubber would make
 // that minute too costly.

@@ -133,6 +133,9 @@ var features = []feature{
 	// Every other configuration key, and the core's thresholds. They must come last.
 	{name: "settings", in: anyFamily, oneIn: 1, draw: (*drawing).settings},
 	{name: "profile", in: anyFamily | failureFamily, oneIn: 1, draw: (*drawing).profile},
+
+	// It depends on the profile of defaults and on the settings.
+	{name: "backfill", in: ordinary, oneIn: 4, needs: mayBackfill, draw: (*drawing).backfill},
 }
 
 // Draw is the schedule of a seed.

@@ -126,6 +126,7 @@ type ProducerOptions struct {
 	Codec      string        // that compresses its batches; empty: none
 	Headers    int           // most headers of a record
 	Jitter     time.Duration // how much older than their batch the records' timestamps are at most
+	Backfill   time.Duration // how much older than its clock all its batches are
 	Wrap       int           // records to a partition after which its sequence wraps to 0; 0: it begins at 0
 }
 

@@ -151,6 +151,7 @@ func (p *ProducerOptions) fields() []field {
 		{"acks", &p.Acks}, {"idempotent", &p.Idempotent}, {"interval", &p.Interval}, {"records", &p.Records},
 		{"size", &p.Size}, {"version", &p.Version}, {"keep", &p.Keep}, {"only", &p.Only}, {"spread", &p.Spread}, {"quota", &p.Quota},
 		{"codec", &p.Codec}, {"headers", &p.Headers}, {"jitter", &p.Jitter}, {"wrap", &p.Wrap},
+		{"backfill", &p.Backfill},
 	}
 }
 

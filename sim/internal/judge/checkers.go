@@ -126,7 +126,7 @@ var table = [numCheckers]Row{
 			"its checkpoints; removed segments with the durable files that replace them; a " +
 			"leader's segments with segment.bytes and segment.ms"},
 	I14: {"I14", "P1 P3", "only retention moves the log start offset",
-		"the log start offset with retention and snapshots"},
+		"the log start offset with retention and snapshots; deleted copies with retention"},
 	I15: {"I15", "P4", "all nodes have the same metadata",
 		"the metadata at one offset on all nodes"},
 	I16: {"I16", "P10", "responses respect the ACLs",

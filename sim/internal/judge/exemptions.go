@@ -114,8 +114,8 @@ var exemptions = [numWaivers]WaiverRow{
 	},
 	ProducerExpired: {
 		Name: "producer-expired", Promise: "P5", Checkers: []ID{I8, I11, I20, I26, I40, H1},
-		Text: "a producer's timestamp is older than producer.id.expiration.ms by the broker's " +
-			"clock: the broker need not know the producer",
+		Text: "a producer has been silent for producer.id.expiration.ms, or with Kafka's defaults " +
+			"its timestamp is that old by the broker's clock: the broker need not know it",
 		Scope: "that producer until its next batch, and the order of the batches around that one",
 	},
 	BatchCompacted: {

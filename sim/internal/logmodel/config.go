@@ -3,7 +3,6 @@ package logmodel
 import (
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/event"
@@ -107,15 +106,4 @@ func KeepsELR(img *metadata.Image) bool { return img.Feature(controller.FeatureE
 func hasPartitions(img *metadata.Image) (has bool) {
 	img.Partitions(func(*metadata.Partition) bool { has = true; return false })
 	return has
-}
-
-// IsBeyondExpiry reports whether producer.id.expiration.ms have passed since a timestamp, by a
-// node's clock, which may have been ahead for a while.
-func (c *Cluster) IsBeyondExpiry(node int32, timestamp int64) bool {
-	expiry := int64(24 * time.Hour / time.Millisecond)
-	if c.Promises.ProducerExpiry > 0 {
-		expiry = c.Promises.ProducerExpiry.Milliseconds()
-	}
-	latest := c.Inspector.UnixMilli(node) + c.Promises.ClockAhead.Milliseconds()
-	return timestamp <= latest-expiry
 }

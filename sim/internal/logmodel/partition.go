@@ -16,7 +16,8 @@ import (
 type Batch struct {
 	Base, Next    int64
 	MaxTimestamp  int64
-	Timestamps    []int64 // of its records; nil: all have MaxTimestamp
+	Timestamps    []int64           // of its records; nil: all have MaxTimestamp
+	AppendedAt    scheduler.Instant // by its leader
 	CRC           uint32
 	Size          int32
 	Epoch         int32
@@ -173,7 +174,7 @@ func (c *Cluster) batchOf(b record.Batch) Batch {
 		ProducerEpoch: b.ProducerEpoch(),
 		Sequence:      b.BaseSequence(), LastSequence: b.LastSequence(), Control: b.IsControl(),
 		Transactional: b.IsTransactional(), Txn: None, Parent: None,
-		Timestamps: timestampsOf(b),
+		Timestamps: timestampsOf(b), AppendedAt: c.Now,
 	}
 }
 

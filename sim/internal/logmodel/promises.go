@@ -26,6 +26,7 @@ type Promises struct {
 	StoreTimeout      time.Duration // remote.log.storage.request.timeout.ms
 	LimitsResume      bool          // remote.log.resume.timeout.ms is set
 	HasJournal        bool          // log.journal.max.bytes is not 0
+	HasOwnDefaults    bool          // defaults.profile is lockstep
 	TruncatedMaxBytes int64         // log.truncated.max.bytes; 0: the default
 }
 

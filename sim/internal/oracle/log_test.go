@@ -107,6 +107,6 @@ func TestProducers(t *testing.T) {
 			{1, 0, 9, 60, -1, []ProducerBatch{{10, 10, 10}}},
 			{2, 0, -1, 70, 11, []ProducerBatch{{11, 11, 11}}},
 		})
-		expect(t, c.want, ps.Check(got, func(int64) bool { return false }), c.want)
+		expect(t, c.want, ps.Check(got, func(_, _ int64) bool { return false }), c.want)
 	}
 }

@@ -36,6 +36,7 @@ type replayed struct {
 	Producer
 	knowsTxn, knowsCoordinator bool  // no batch before the replay can affect that field
 	oldestTimestamp            int64 // of all its batches
+	firstOffset                int64
 }
 
 // NewProducers returns a replay that is to get every batch from an offset on.
@@ -55,6 +56,7 @@ func (ps *Producers) apply(b Batch) (expectedAbort, bool) {
 	}
 	p.LastTimestamp = b.MaxTimestamp()
 	p.oldestTimestamp = min(p.oldestTimestamp, p.LastTimestamp)
+	p.firstOffset = min(p.firstOffset, b.BaseOffset())
 	if b.IsControl() {
 		return ps.endTxn(p, b)
 	}
@@ -79,6 +81,7 @@ func (ps *Producers) get(id int64) *replayed {
 		p = &replayed{
 			Producer: Producer{ID: id, Epoch: -1, CoordinatorEpoch: -1, TxnFirstOffset: -1},
 			knowsTxn: ps.from == 0, knowsCoordinator: ps.from == 0, oldestTimestamp: math.MaxInt64,
+			firstOffset: math.MaxInt64,
 		}
 		ps.all, ps.byID[id] = append(ps.all, p), p
 	}
@@ -107,8 +110,9 @@ func (ps *Producers) endTxn(p *replayed, b Batch) (expectedAbort, bool) {
 }
 
 // Check compares a log's producers with the replay. It does not compare a producer for which
-// mayHaveExpired is true of some batch's timestamp: the log may have dropped its state since then.
-func (ps *Producers) Check(got []Producer, mayHaveExpired func(timestamp int64) bool) error {
+// mayHaveExpired is true of its oldest timestamp and its first offset: the log may have dropped its
+// state since then.
+func (ps *Producers) Check(got []Producer, mayHaveExpired func(timestamp, at int64) bool) error {
 	for _, p := range got {
 		if ps.byID[p.ID] == nil && (ps.from == 0 || ps.refersToReplay(&p)) {
 			return fmt.Errorf("has producer %d, but the log has no batch of it from offset %d on",
@@ -120,7 +124,7 @@ func (ps *Producers) Check(got []Producer, mayHaveExpired func(timestamp int64) 
 		if i := slices.IndexFunc(got, func(p Producer) bool { return p.ID == want.ID }); i >= 0 {
 			err = ps.compare(&got[i], want)
 		}
-		if err != nil && !mayHaveExpired(want.oldestTimestamp) {
+		if err != nil && !mayHaveExpired(want.oldestTimestamp, want.firstOffset) {
 			return fmt.Errorf("%w of producer %d", err, want.ID)
 		}
 	}

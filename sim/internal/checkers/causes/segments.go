@@ -54,11 +54,17 @@ func (p *process) checkRoll(r *logmodel.Replica, e *event.Event) {
 	}
 	if hasRolled {
 		isFull = isFull || age > limit-c.Long("segment.jitter.ms") || r.Partition.Tier != nil ||
-			p.Rare.Hits(buggify.TinySegment) > 0 || c.Long("segment.index.bytes") < size
+			p.Rare.Hits(buggify.TinySegment) > 0 || c.Long("segment.index.bytes") < size ||
+			retainsFromWrite(c) && p.UnixMilli()-x.first > c.Long("retention.ms")
 	}
 	p.expect(judge.I13, x.first < 0 || hasRolled == (isFull || age > limit), "has rolled=%t for "+
 		"%s, which makes its segment %d bytes long and %d ms old", hasRolled,
 		logmodel.RecordName(e.Partition, e.Offset), size, age)
+}
+
+// retainsFromWrite reports whether retention.ms has Lockstep's default.
+func retainsFromWrite(c config.TopicConfig) bool {
+	return !c.HasKafkaDefaults() && c.Chain("retention.ms")[0].Source == config.SourceDefault
 }
 
 func hasPolicy(c config.TopicConfig, policy string) bool {
@@ -68,11 +74,13 @@ func hasPolicy(c config.TopicConfig, policy string) bool {
 // isExpired reports whether a part of a log exceeds a retention. Negative limits never apply. The
 // size can explain its first batches, and the time the others, if those have older timestamps.
 func (p *process) isExpired(r *logmodel.Replica, x extent, ms, bytes int64) bool {
-	after, newest := extentOf(r, x.base, r.End).size, int64(-1)
+	after, newest, c := extentOf(r, x.base, r.End).size, int64(-1), p.configOf(r)
+	keep := logmodel.Retention{IsSet: !retainsFromWrite(c) || ms != c.Long("retention.ms")}
 	for i := r.SlotAt(x.base); i < len(r.Slots) && r.At(i).Base < x.end; i++ {
 		if slot := &r.Slots[i]; !slot.Gone {
 			if after -= int64(slot.Form.Size); bytes < 0 || after < bytes {
-				newest = max(newest, slot.Newest)
+				newest = max(newest,
+					p.Model.RetainedSince(keep, slot.Newest, r.At(i).AppendedAt, p.UnixMilli()))
 			}
 		}
 	}

@@ -181,7 +181,8 @@ func (c *Checker) checkProducerKept(r *logmodel.Replica, i int, left *logmodel.R
 	b := r.At(i)
 	if left != nil || b.Producer < 0 || b.Control || r.Slots[i].Gone ||
 		int(r.LastOf[b.Producer]) != i ||
-		check.Waives(judge.ProducerExpired, c.IsBeyondExpiry(r.Node.ID, b.MaxTimestamp)) {
+		check.Waives(judge.ProducerExpired,
+			c.MayHaveExpired(r.Node.ID, b.MaxTimestamp, b.AppendedAt)) {
 		return
 	}
 	check.Fail("P5", c.Did(r.Node.ID, "compacted its log"),

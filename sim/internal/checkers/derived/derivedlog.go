@@ -328,8 +328,8 @@ func (c *logCheck) compareProducers(got []oracle.Producer) error {
 	if len(got) > 0 {
 		c.ledger.Compare(judge.I26) // checkLog reports the first difference
 	}
-	return c.producers.Check(got, func(timestamp int64) bool {
+	return c.producers.Check(got, func(timestamp, offset int64) bool {
 		return c.ledger.Waives(judge.I26, judge.ProducerExpired,
-			c.model.IsBeyondExpiry(c.node, timestamp))
+			c.model.MayHaveExpired(c.node, timestamp, c.partition.FirstAppendAt(offset)))
 	})
 }

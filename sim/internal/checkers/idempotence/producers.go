@@ -146,9 +146,9 @@ func (c *Checker) checkProducerState(r *logmodel.Replica, log inspect.Replica, s
 	if r.Partition == c.Metadata || len(states) == 0 && !settled {
 		return
 	}
-	// A single replica serves its producers without a corrupt batch. I47 checks that it is one.
+	// With Kafka's defaults a single replica serves its producers without a corrupt batch.
 	stored, isLog := log.(*storage.Log)
-	if isLog && len(stored.CorruptRanges()) > 0 &&
+	if isLog && !c.Promises.HasOwnDefaults && len(stored.CorruptRanges()) > 0 &&
 		c.ledger.WaivesFor(judge.I8, judge.FileCorrupt, r.Harm(harm.Corrupts, harm.Ever)) {
 		return
 	}
@@ -189,10 +189,9 @@ func (c *Checker) isLiving(r *logmodel.Replica, last int32) bool {
 	return last >= int32(r.First) && !c.mayHaveExpired(r, r.At(int(last)))
 }
 
-// mayHaveExpired reports whether a log may have forgotten a producer since one of its batches:
-// producer.id.expiration.ms have passed by the node's clock, which may have been ahead for a while.
+// mayHaveExpired reports whether a log may have forgotten a producer since one of its batches.
 func (c *Checker) mayHaveExpired(r *logmodel.Replica, b *logmodel.Batch) bool {
-	isOld := c.IsBeyondExpiry(r.Node.ID, b.MaxTimestamp)
+	isOld := c.MayHaveExpired(r.Node.ID, b.MaxTimestamp, b.AppendedAt)
 	return c.ledger.Waives(judge.I8, judge.ProducerExpired, isOld)
 }
 

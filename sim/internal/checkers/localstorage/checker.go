@@ -30,6 +30,7 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	on.Appending.Add(c.checkAppendEpoch)
 	on.EpochsChanged.Add(logmodel.UnlessSpared(l, judge.I4, c.checkEpochs))
 	on.LogStartMoving.Add(c.checkRetention)
+	on.Before[event.CopyExpired].Add(c.checkExpiredCopy)
 	on.LogStartChanged.Add(c.checkLogStart)
 	on.Crashing.Add(c.checkCleanMark)
 	on.PowerLost.Add(c.checkFlushed)

@@ -40,7 +40,8 @@ func (c *Checker) checkTruncatedCopy(r *logmodel.Replica, e *event.Event) {
 		if b.Next > r.Trusted && !b.GivenUp {
 			return
 		}
-		if b.Gone || copied[batchName{b.Base, b.Epoch}] {
+		hasExpired := c.Promises.HasOwnDefaults && c.HasOutlived(r, b.MaxTimestamp, b.AppendedAt)
+		if b.Gone || copied[batchName{b.Base, b.Epoch}] || hasExpired {
 			continue
 		}
 		corrupt := c.Harms.Covering(harm.Corrupt, r.Place().Offsets(b.Base, b.Next), harm.Ever)

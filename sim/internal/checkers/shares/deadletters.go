@@ -57,7 +57,7 @@ func (s *Shares) mayHaveExpired(partition int, r *sharedRecord, now scheduler.In
 	}
 	node := leaders[len(leaders)-1].Node
 	written := s.state.Inspector.UnixMilli(node) - now.Sub(r.lastAsked()).Milliseconds()
-	return s.state.IsBeyondExpiry(node, written)
+	return s.state.MayHaveExpired(node, written, r.lastAsked())
 }
 
 // lastAsked is when a member asked for what became the last delivery.

@@ -63,8 +63,8 @@ func (c *Checker) replaySegment(g *logmodel.RemoteSegment, files *oracle.RemoteF
 	if !ok {
 		return errors.New("has a corrupt producer snapshot")
 	}
-	return inFile("a producer snapshot", producers.Check(got, func(timestamp int64) bool {
-		isOld := c.IsBeyondExpiry(g.Broker, timestamp)
+	return inFile("a producer snapshot", producers.Check(got, func(timestamp, at int64) bool {
+		isOld := c.MayHaveExpired(g.Broker, timestamp, g.Source.FirstAppendAt(at))
 		return c.ledger.Waives(judge.I40, judge.ProducerExpired, isOld)
 	}))
 }

@@ -62,7 +62,7 @@ func (c *Checker) workOf(
 	if leader == nil || leader.Role != logmodel.Leading {
 		return fmt.Sprintf("%s has no leader", p.ID)
 	}
-	settings := tierConfigOf(img, p)
+	settings := tierConfigOf(img, p, c.dueRetention(p))
 	work := cmp.Or(unreadable(leader), c.uncopied(leader, &settings), c.unexpired(leader),
 		c.leftOver(p, fmt.Sprintf("the log starts at %d", leader.LogStart),
 			func(g *logmodel.RemoteSegment) bool {
@@ -88,14 +88,23 @@ type tierConfig struct {
 	lagMs, lagBytes     int64
 }
 
-func tierConfigOf(img *metadata.Image, p *logmodel.Partition) tierConfig {
+// dueRetention is the retention that a broker must have applied. A restart may delay one that
+// counts from the last write.
+func (c *Checker) dueRetention(p *logmodel.Partition) logmodel.Retention {
+	keep := p.Topic.Retention()
+	if c.RetainsFromWrite(keep) {
+		keep.Ms = -1
+	}
+	return keep
+}
+
+func tierConfigOf(img *metadata.Image, p *logmodel.Partition, total logmodel.Retention) tierConfig {
 	orElse := func(key string, unset, inherit, inherited int64) int64 {
 		if n := numberOr(img, p, key, unset); n != inherit {
 			return n
 		}
 		return inherited
 	}
-	total := p.Topic.Retention()
 	c := tierConfig{isCopyDisabled: logmodel.IsSet(img, p, "remote.log.copy.disable")}
 	c.localMs = orElse("local.retention.ms", -2, -2, total.Ms)
 	c.localBytes = orElse("local.retention.bytes", -2, -2, total.Bytes)
@@ -227,7 +236,7 @@ func (c *Checker) unexpired(r *logmodel.Replica) (work string) {
 	if first >= r.FirstLocal() {
 		return "" // the log deletes whole local segments, as without tiering
 	}
-	keep, now := p.Topic.Retention(), inspect.RetentionTime(c.Inspector, r.Node.ID)
+	keep, now := c.dueRetention(p), inspect.RetentionTime(c.Inspector, r.Node.ID)
 	for _, g := range p.Tier.Segments {
 		if g.State != oracle.CopyFinished || !slices.Contains(g.Batches, r.Slots[first].Batch) {
 			continue
