@@ -137,8 +137,12 @@ func (x *export) result() *ExportedSegment {
 	known.truncateFromEnd(x.end)
 	file := unwrapped(g.file)
 	file.Retain()
+	writtenMs := g.writtenMs
+	if !x.log.config.HasOwnDefaults {
+		writtenMs = 0
+	}
 	return &ExportedSegment{
-		Base: g.base, End: x.end, MaxTimestamp: made.newest(), WrittenMs: g.writtenMs,
+		Base: g.base, End: x.end, MaxTimestamp: made.newest(), WrittenMs: writtenMs,
 		Log:    disk.Region{File: file, Len: int(g.size)},
 		Epochs: segmentEpochs(known.entries, x.epochs.entries, g.base),
 

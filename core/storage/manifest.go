@@ -55,6 +55,7 @@ type manifest struct {
 	epochs     []EpochEntry  // that start before the last of these segments
 	removable  int64         // see Log.Removable
 	hasGap     bool          // see manifestWriter.noteGap
+	hasTimes   bool          // its writer keeps write times, even if it knows none yet
 	flags      manifestFlags
 }
 
@@ -87,7 +88,7 @@ func checksum(b []byte) uint32 { return crc32.Update(1, castagnoli, b) }
 func (m *manifest) equals(other *manifest) bool {
 	return m.topicID == other.topicID && slices.Equal(m.segments, other.segments) &&
 		slices.Equal(m.epochs, other.epochs) && m.removable == other.removable &&
-		m.hasGap == other.hasGap && m.flags == other.flags
+		m.hasGap == other.hasGap && m.hasTimes == other.hasTimes && m.flags == other.flags
 }
 
 func (m *manifest) listing() recovery.Listing {
@@ -133,7 +134,7 @@ func (m *manifest) marshal(p event.Partition) []byte {
 	if slices.ContainsFunc(m.segments, hasSum) {
 		flags |= hasBatchSums
 	}
-	if slices.ContainsFunc(m.segments, func(d description) bool { return d.written.ms != 0 }) {
+	if m.hasTimes {
 		flags |= hasWriteTimes
 	}
 	if flags != 0 {
@@ -196,6 +197,7 @@ func parseManifest(b []byte, p event.Partition) (m manifest, err error) {
 	if err != nil {
 		return manifest{}, err
 	}
+	m.hasTimes = m.flags&hasWriteTimes != 0
 	m.flags &^= hasBatchSums | hasWriteTimes
 	return m, nil
 }

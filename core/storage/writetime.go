@@ -51,6 +51,14 @@ func (w writeTimes) list(g *segment) {
 	}
 }
 
+// adopt dates a closed segment of an older release by its timestamps. That release would have
+// deleted a backfill already. With the time of the upgrade, the log would grow to twice its size.
+func (w writeTimes) adopt(g *segment, d *description) {
+	if !w.log.manifest.stored.hasTimes && d.size != unsettled {
+		g.writtenMs = max(d.maxTimestamp, 0)
+	}
+}
+
 // load takes the times of the manifest for the segments that have not changed since.
 func (w writeTimes) load() {
 	for g := range w.log.segments.ends() {

@@ -71,6 +71,20 @@ func TestAClosedSegmentKeepsItsWriteTimeThroughALongShutdown(t *testing.T) {
 	}
 }
 
+func TestASegmentOfAnOlderReleaseExpiresByItsTimestamps(t *testing.T) {
+	s := newTieredScene(t)
+	s.configure(func(c *LogConfig) { *c = smallConfig() })
+	s.add(batch(0, 0, 1, 9, s.ago(5*day)))
+	s.commit()
+	s.roll(s.log)
+	s.must("shutdown", s.m.Shutdown)
+	s.config = ownDefaults()
+	s.restart()
+	if days := s.daysUntilDeletion(s.restart); days != 2 {
+		t.Errorf("a segment of five days ago is deleted %d days after the upgrade, want 2", days)
+	}
+}
+
 func TestAnOutdatedWriteTimeDoesNotCount(t *testing.T) {
 	for name, change := range map[string]func(*tieredScene){
 		"an append": func(*tieredScene) {},
@@ -148,6 +162,7 @@ func TestAManifestKeepsWriteTimesNextToItsOtherEntries(t *testing.T) {
 		{base: 0, sums: segmentSums{batches: batchSum{1, 2}}, written: writeTime{3, 4}},
 		{base: 9, size: unsettled},
 	}}
+	want.hasTimes = true
 	got, err := parseManifest(want.marshal(testPartition), testPartition)
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)

@@ -51,7 +51,9 @@ func Promises() []Promise {
 			ID: "P5", With: "idempotent producer",
 			Holds: "no duplicates and no reordering, per partition and session",
 			Unsafe: "A retry after producer.id.expiration.ms may be appended twice, or follow " +
-				"newer records (`producer-expired`). A coordinator that lost records may issue " +
+				"newer records (`producer-expired`). If its timestamps are older than that, a " +
+				"replica that has just started or caught up waits only 15 minutes for it. " +
+				"A coordinator that lost records may issue " +
 				"an epoch twice (`epoch-forgotten`). With Apache Kafka's rules, a leader may " +
 				"append a retry twice (`batch-repeated`) if the producer's records are deleted " +
 				"(`producer-unknown`).",
@@ -84,11 +86,11 @@ func Promises() []Promise {
 				"none that it has found",
 			Limits: "Recovery truncates a replica " +
 				"at corruption that looks like a torn write above the recovery point, or whose " +
-				"offsets or leader epochs no checkpoint has yet. A single replica that rebuilds " +
-				"its producer state from corrupt batches may append a retry twice, or return " +
-				"aborted records.",
+				"offsets or leader epochs no checkpoint has yet.",
 			Unsafe: "With `log.fetch.verify.enable=false`, consumers get the records of the last " +
-				"30 s from the page cache unchecked.",
+				"30 s from the page cache unchecked. With Apache Kafka's defaults, a single " +
+				"replica that rebuilds its producer state from corrupt batches may append a " +
+				"retry twice, or return aborted records.",
 		},
 		{
 			ID: "P9", With: "any, after all faults or where no fault has an effect",
@@ -123,7 +125,7 @@ func Promises() []Promise {
 				"(`logs-diverged`). A " +
 				"backup may have records that its source lost (`backup-source-lost`). " +
 				"Copies of truncated records end at `log.truncated.max.bytes`, and are deleted " +
-				"with their replica.",
+				"with their replica or after `retention.ms`.",
 			Unsafe: "An election passes over a disk under Apache Kafka's rule " +
 				"(`kafka-election`), or after an unclean.recovery.timeout.ms (`replica-absent`).",
 		},
