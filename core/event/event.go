@@ -283,6 +283,9 @@ const (
 	// CopyExpired: retention is about to delete records that a log has set aside. Note: the file,
 	// relative to the log's directory
 	CopyExpired
+	// OffsetsExpired: a coordinator that is short of memory has deleted old offsets. Group,
+	// GroupType, Len: how many
+	OffsetsExpired
 
 	numKinds
 )
@@ -321,7 +324,7 @@ var kindNames = [numKinds]string{
 
 	MemberJoined: "member-joined", MemberLeft: "member-left", MemberExpired: "member-expired",
 	RebalanceBegan: "rebalance-began", GroupAssigned: "group-assigned", GroupStable: "group-stable",
-	GroupEmpty: "group-empty", GroupDeleted: "group-deleted",
+	GroupEmpty: "group-empty", GroupDeleted: "group-deleted", OffsetsExpired: "offsets-expired",
 	TransactionBegan: "transaction-began", TransactionCommitted: "transaction-committed",
 	TransactionAborted: "transaction-aborted", TransactionCompleted: "transaction-completed",
 	TopicCreated: "topic-created", TopicDeleted: "topic-deleted", PartitionsAdded: "partitions-added",

@@ -30,16 +30,24 @@ func (m *machine) onCleanup() {
 	for _, g := range groups {
 		m.reportIfDeleted(g, event.ReasonRetention)
 	}
+	m.expireOldOffsets()
+	m.startAddedPartitions(nil)
 }
 
 // expired are the partitions whose offsets go, and whether no offset is left then, pending ones included.
 func (m *machine) expired(g *Group) (gone []offsetKey, all bool) {
 	for _, at := range g.offsets.sorted() {
-		if !g.isPending(at) && !g.members.isSubscribed(at.topic) && m.isExpired(g, g.offsets[at]) {
+		if !g.isPending(at) && !g.members.isSubscribed(at.topic) && m.isDue(g, g.offsets[at]) {
 			gone = append(gone, at)
 		}
 	}
 	return gone, len(gone) == len(g.offsets) && len(g.pending) == 0
+}
+
+// isDue reports whether an offset that no member needs goes even if the node has room for it.
+func (m *machine) isDue(g *Group, o *offset) bool {
+	isKept := m.coordinator.cfg.KeepsOffsets && o.expiresAt < 0
+	return o.isPlaceholder() || !isKept && m.isExpired(g, o)
 }
 
 func (m *machine) isExpired(g *Group, o *offset) bool {

@@ -128,7 +128,9 @@ func (m *machine) replayOffset(r coordinator.Replayed) {
 		m.noteMembers(key.Group, r)
 		g = m.create(key.Group) // somebody who manages partitions by itself
 	}
-	m.noteOffset(g, at, r.Offset+1)
+	if !o.isOwn { // OffsetFetch need not wait for an offset that a successor would store too
+		m.noteOffset(g, at, r.Offset+1)
+	}
 	if r.ProducerID >= 0 {
 		m.transactions.add(r.ProducerID, g, at, o)
 		return
@@ -177,6 +179,8 @@ func (m *machine) Loaded() {
 		g.members.load()
 	}
 	m.cleanup = m.after(m.coordinator.cfg.RetentionCheckInterval, m.onCleanup)
+	m.coordinator.machines = append(m.coordinator.machines, m)
+	m.startAddedPartitions(nil)
 }
 
 // Unloaded implements coordinator.Machine.
@@ -188,4 +192,6 @@ func (m *machine) Unloaded() {
 	for _, g := range m.sorted() {
 		g.members.unload(kerr.NotCoordinator)
 	}
+	c := m.coordinator
+	c.machines = slices.DeleteFunc(c.machines, func(other *machine) bool { return other == m })
 }

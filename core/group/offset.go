@@ -17,7 +17,16 @@ type offset struct {
 	expiresAt    int64    // ms; -1: as the broker's retention says (requests of versions 2 to 4 may say otherwise)
 	topicID      [16]byte // zero in old records
 	recordOffset int64    // where the commit is in the log
+
+	knownPartitions int32 // of the topic, see addedpartitions.go; 0: the record does not say
+	isOwn           bool  // the coordinator has stored it, and no client
 }
+
+// noOffset is what OffsetFetch returns for a partition without an offset.
+const noOffset = -1
+
+// isPlaceholder reports whether the offset is only there for its knownPartitions.
+func (o *offset) isPlaceholder() bool { return o.isOwn && o.offset == noOffset }
 
 // offsetKey is a partition that a group reads.
 type offsetKey struct {

@@ -72,7 +72,9 @@ func (g *Group) progress() Progress {
 	p := Progress{Group: g.id, State: g.members.stateName(), Members: g.members.size()}
 	for _, at := range g.offsets.sorted() {
 		id := event.Partition{Topic: at.topic, Index: at.partition}
-		p.Offsets = append(p.Offsets, Committed{id, g.offsets[at].offset})
+		if o := g.offsets[at]; !o.isPlaceholder() {
+			p.Offsets = append(p.Offsets, Committed{id, o.offset})
+		}
 	}
 	return p
 }

@@ -4,7 +4,9 @@ import (
 	"encoding/binary"
 
 	"github.com/lockstep/lockstep/core/coordinator"
+	"github.com/lockstep/lockstep/core/internal/tagged"
 	"github.com/lockstep/lockstep/core/invariant"
+	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -17,6 +19,13 @@ const (
 	valueGroup         = 3
 	valueOffset        = 4
 	valueOffsetExpires = 1 // has an expire timestamp, and no leader epoch
+)
+
+// knownPartitionsTag is a tagged field of an offset's value, which Apache Kafka ignores. It has
+// knownPartitions as an int32, and isOwn as a boolean.
+const (
+	knownPartitionsTag  = 10880
+	knownPartitionsSize = 5
 )
 
 // keyKind is the version that a record's key begins with; -1 if it has none.
@@ -54,7 +63,11 @@ func offsetRecord(group string, at offsetKey, o *offset) coordinator.Record {
 	if o.expiresAt >= 0 {
 		v.Version, v.ExpireTimestamp = valueOffsetExpires, o.expiresAt
 	}
-	const fixedSize = 48 // at most
+	if o.knownPartitions > 0 {
+		field := kbin.AppendInt32(make([]byte, 0, knownPartitionsSize), o.knownPartitions)
+		v.UnknownTags.Set(knownPartitionsTag, kbin.AppendBool(field, o.isOwn))
+	}
+	const fixedSize = 56 // at most
 	r.Value = encoded(v.AppendTo(make([]byte, 0, fixedSize+len(o.metadata))))
 	return r
 }
@@ -78,6 +91,10 @@ func readOffset(value []byte, recordOffset int64) (*offset, error) {
 	}
 	if v.Version < 3 {
 		o.leaderEpoch = -1
+	}
+	if field := tagged.Find(&v.UnknownTags, knownPartitionsTag); len(field) >= knownPartitionsSize {
+		r := kbin.Reader{Src: field}
+		o.knownPartitions, o.isOwn = max(r.Int32(), 0), r.Bool()
 	}
 	return o, nil
 }

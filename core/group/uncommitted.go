@@ -185,6 +185,7 @@ func (v offsetView) sorted() []offsetKey {
 	keys := append(slices.SortedFunc(maps.Keys(v.undone), compareKeys), v.latest.offsets.sorted()...)
 	slices.SortFunc(keys, compareKeys)
 	return slices.DeleteFunc(slices.Compact(keys), func(at offsetKey) bool {
-		return v.stateOf(at).offset == nil
+		o := v.stateOf(at).offset
+		return o == nil || o.isPlaceholder()
 	})
 }

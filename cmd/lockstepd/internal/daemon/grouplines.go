@@ -48,7 +48,7 @@ var reasonTexts = map[event.Reason]string{
 	event.ReasonMigration:      "the last member of the consumer protocol left the group",
 
 	event.ReasonRequested:          "a client requested it",
-	event.ReasonRetention:          "it is empty and has no offsets within offsets.retention.minutes",
+	event.ReasonRetention:          "it is empty and has no offsets left",
 	event.ReasonTransactionTimeout: "it timed out (transaction.timeout.ms); the producer is fenced",
 	event.ReasonFenced:             "InitProducerId for the same transactional id fenced the producer",
 }

@@ -59,7 +59,7 @@ var actions = []struct {
 
 	// Coordinators.
 	{kinds{event.MemberLeft, event.MemberExpired, event.RebalanceBegan}, "A9"},
-	{kinds{event.GroupAssigned, event.GroupDeleted}, "I28"},
+	{kinds{event.GroupAssigned, event.GroupDeleted, event.OffsetsExpired}, "I28"},
 	{kinds{event.TransactionCommitted, event.TransactionAborted, event.TransactionCompleted}, "I9"},
 	{kinds{event.ProducerDisconnected}, "I48"},
 	{kinds{event.DeadLettersLost}, "I20"},
