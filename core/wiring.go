@@ -212,6 +212,8 @@ func (b *Broker) groupConfig() group.Config {
 		Codec:                  record.Codec(g.Codec),
 		IsStale:                b.isStale,
 		Coordination:           b.cfg.Coordination(),
+		StartsAddedPartitions:  !b.cfg.HasKafkaDefaults(),
+		KeepsOffsets:           !b.cfg.HasKafkaDefaults() && !b.cfg.IsSet("offsets.retention.minutes"),
 		Assignors:              g.Assignors,
 		ConsumerMaxSize:        g.ConsumerMaxSize,
 		MigrationPolicy:        group.MigrationPolicy{Upgrade: g.Upgrade, Downgrade: g.Downgrade},
