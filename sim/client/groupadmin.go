@@ -274,7 +274,10 @@ func (g *scratchGroup) fetchOffset(fetched func(int64), next func()) {
 	}, func(r *check.GroupResponse, resp kmsg.Response) {
 		offset, metadata := int64(-1), ""
 		for _, t := range resp.(*kmsg.OffsetFetchResponse).Groups[0].Topics {
-			offset, metadata = t.Partitions[0].Offset, strings.Clone(*t.Partitions[0].Metadata)
+			// The coordinator stores offsets of the partitions that are added.
+			if p := t.Partitions[0]; p.Partition == g.partition().Index {
+				offset, metadata = p.Offset, strings.Clone(*p.Metadata)
+			}
 		}
 		r.Offset(g.partition(), offset, metadata)
 		fetched(offset)

@@ -13,14 +13,18 @@ import (
 )
 
 // groupProperties are what brokers must know of groups so that more happens in a simulated second. Offsets never expire, but brokers look
-// for expired ones all the time.
-func groupProperties() (props []config.Property) {
-	return schedule.Properties([][2]string{
+// for expired ones all the time. Lockstep's defaults need no key for that unless memory is short.
+func groupProperties(o *schedule.Options) (props []config.Property) {
+	props = schedule.Properties([][2]string{
 		{"group.min.session.timeout.ms", fmt.Sprint(schedule.MinGroupSession.Milliseconds())},
 		{"group.initial.rebalance.delay.ms", "200"},
 		{"offsets.retention.minutes", "100000000"},
 		{"offsets.retention.check.interval.ms", "700"},
 		{"offsets.load.buffer.size", "2000"},
+	})
+	needsNoKey := !o.HasKafkaDefaults() && o.Cluster.Hoard == 0
+	return slices.DeleteFunc(props, func(p config.Property) bool {
+		return needsNoKey && p.Key == "offsets.retention.minutes"
 	})
 }
 
@@ -143,7 +147,7 @@ func (n *Node) properties(o *schedule.ClusterOptions) (props []config.Property) 
 		props = append(props, streamsProperties()...)
 	}
 	if len(n.Cluster.schedule.Options.Groups) > 0 {
-		props = append(props, groupProperties()...)
+		props = append(props, groupProperties(&n.Cluster.schedule.Options)...)
 	}
 	if n.Cluster.schedule.Options.HasTransactions() {
 		props = append(props, schedule.TransactionProperties()...)

@@ -24,7 +24,7 @@ func withSweep(props []config.Property, o *schedule.Options) []config.Property {
 		{"share.coordinator.state.topic.replication.factor", replicas},
 		{"share.coordinator.state.topic.min.isr", "1"},
 	})
-	defaults = append(append(defaults, groupProperties()...), schedule.TransactionProperties()...)
+	defaults = append(append(defaults, groupProperties(o)...), schedule.TransactionProperties()...)
 	for i := range props {
 		switch p := &props[i]; {
 		case p.Key == "group.coordinator.rebalance.protocols" && o.Cluster.Metadata == 0:

@@ -92,7 +92,11 @@ type Offset struct {
 	CommittedAt int64  // ms
 	ExpiresAt   int64  // ms; -1: by the broker's retention
 	TopicID     string // 16 bytes; empty in old versions
+	IsOwn       bool   // the coordinator has stored it without a client's commit
 }
+
+// knownPartitionsTag is Lockstep's field of an offset: a number of partitions, and IsOwn.
+const knownPartitionsTag = 10880
 
 // ReadOffset decodes the value of a committed offset.
 func ReadOffset(value []byte) Offset {
@@ -110,8 +114,12 @@ func ReadOffset(value []byte) Offset {
 		return o
 	}
 	o.Metadata, o.CommittedAt = c.string(), c.int64()
-	if f := c.tags()[0]; f != nil {
+	tags := c.tags()
+	if f := tags[0]; f != nil {
 		o.TopicID = f.uuid()
+	}
+	if f := tags[knownPartitionsTag]; f != nil {
+		o.IsOwn = len(f.rest) > 4 && f.rest[4] != 0
 	}
 	return o
 }

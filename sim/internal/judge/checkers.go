@@ -162,7 +162,8 @@ var table = [numCheckers]Row{
 		"the metadata image and metadata snapshots with an independent replay of the metadata log"},
 	I28: {"I28", "P7", "a group's records are consistent",
 		"a group's committed records with its earlier ones: epochs, owners, the assignor's " +
-			"promises, deletions; expired offsets and groups with their retention"},
+			"promises, deletions; expired offsets and groups with their retention; the offsets " +
+			"of added partitions with the topics"},
 	I29: {"I29", "P11", "share state never goes back",
 		"a share-partition's committed state with its earlier state and with the acknowledgements " +
 			"that succeeded"},

@@ -24,6 +24,8 @@ type Causes struct {
 	nodes    Nodes
 	servers  map[int32]*server
 	declared map[memberKey]*declaration
+	// createdWith is the first number of partitions, by topic id.
+	createdWith map[string]int64
 }
 
 // Nodes tells Causes how a node is set up.
@@ -59,7 +61,8 @@ type shard struct {
 
 // NewCauses starts the rules. The caller must pass each request and response to Handle.
 func (c *Checker) NewCauses(nodes Nodes) *Causes {
-	x := &Causes{c, nodes, map[int32]*server{}, map[memberKey]*declaration{}}
+	x := &Causes{c, nodes, map[int32]*server{}, map[memberKey]*declaration{}, map[string]int64{}}
+	c.On.Audit.Add(x.auditAddedPartitions)
 	c.On.Event.Add(x.onEvent)
 	c.On.After[event.CoordinatorLoaded].Add(x.onLoaded)
 	c.On.After[event.Appended].Add(x.onAppended)
@@ -104,6 +107,8 @@ func (c *Causes) onEvent(node *logmodel.Node, e *event.Event) {
 	switch e.Kind {
 	case event.NodeStarting:
 		delete(c.servers, node.ID)
+	case event.TopicCreated:
+		c.createdWith[string(e.TopicID[:])] = e.Len
 	case event.CoordinatorUnloaded:
 		delete(c.server(node.ID).shards, e.Partition)
 		c.reconsider(c.server(node.ID))

@@ -2,6 +2,7 @@ package coordinators
 
 import (
 	"cmp"
+	"math"
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
@@ -130,6 +131,9 @@ func (c *Causes) checkGroupRecords(s *shard, changes []coordlog.Change) {
 				inUse = append(inUse, g)
 			}
 		}
+		if k := coordlog.ParseKey(change.Key); k.Part == coordlog.OffsetPart && change.New != nil {
+			c.checkOwnOffset(s, g, k, change)
+		}
 		g.apply(change, c.Now)
 	}
 	for _, g := range inUse {
@@ -142,8 +146,11 @@ func (c *Causes) checkGroupRecords(s *shard, changes []coordlog.Change) {
 // checkOffsetCause requires a request, the deletion of the topic, or the end of the retention.
 func (c *Causes) checkOffsetCause(s *shard, g *liveGroup, k coordlog.Key, change coordlog.Change) {
 	topic := c.Inspector.Image(s.id).Topic(k.Name)
-	id := coordlog.ReadOffset(change.Old.Value).TopicID
-	isGone := topic == nil || id != "" && id != string(topic.ID[:])
+	o := coordlog.ReadOffset(change.Old.Value)
+	if o.IsOwn && o.Offset < 0 {
+		return // it was a placeholder
+	}
+	isGone := topic == nil || o.TopicID != "" && o.TopicID != string(topic.ID[:])
 	deletes := func(q *question) bool {
 		return q.api == kmsg.DeleteGroups || q.api == kmsg.OffsetDelete
 	}
@@ -154,6 +161,12 @@ func (c *Causes) checkOffsetCause(s *shard, g *liveGroup, k coordlog.Key, change
 	}
 }
 
+// retention has no end with Lockstep's default, unless the node can be short of memory.
 func (c *Causes) retention(n *server) time.Duration {
-	return config.Duration(c.number(n, "offsets.retention.minutes"), time.Minute)
+	const key = "offsets.retention.minutes"
+	if cfg := c.nodes.Config(n.id); !cfg.HasKafkaDefaults() && !cfg.IsSet(key) &&
+		cfg.StateMaxBytes() == 0 {
+		return math.MaxInt64
+	}
+	return config.Duration(c.number(n, key), time.Minute)
 }

@@ -16,8 +16,9 @@ type GroupLog struct {
 	assignments map[string]timeline          // by member: epoch and assignment
 	offsets     map[event.Partition]timeline // offset and metadata
 	numOffsets  int
-	presence    timeline         // absent, or the number of members
-	readySince  map[string]int32 // by topic id: the epoch since which a share group has state of it
+	readings    map[string]*reading // by topic
+	presence    timeline            // absent, or the number of members
+	readySince  map[string]int32    // by topic id: the epoch since which a share group has state of it
 
 	RestartedAt scheduler.Instant // when it was last deleted; epochs may be used again since
 	ConvertedAt scheduler.Instant // when it last changed to or from the classic protocol
@@ -66,7 +67,7 @@ func (l *CoordinatorLog) Group(id string) *GroupLog {
 	if g == nil {
 		g = &GroupLog{
 			Group: coordlog.NewGroup(), assignments: map[string]timeline{},
-			offsets: map[event.Partition]timeline{},
+			offsets: map[event.Partition]timeline{}, readings: map[string]*reading{},
 		}
 		l.groups[id] = g
 	}
@@ -80,6 +81,7 @@ func (c *Checker) applyToGroup(
 ) bool {
 	if k.Part == coordlog.OffsetPart {
 		g.setOffset(k, change, version{number: absent, since: c.Now, batch: batch})
+		c.noteReading(g, k, change)
 		return true
 	}
 	assign := func(member string, epoch int32, units []coordlog.Unit) {
