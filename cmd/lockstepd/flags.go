@@ -41,8 +41,8 @@ Usage: lockstepd [flags]
 
 TOOL is kafka-topics.sh, kafka-console-producer.sh, kafka-console-consumer.sh,
 kafka-consumer-groups.sh, kafka-configs.sh, kafka-acls.sh, kafka-cluster.sh,
-kafka-metadata-quorum.sh, kafka-get-offsets.sh, kafka-dump-log.sh or
-kafka-broker-api-versions.sh.
+kafka-metadata-quorum.sh, kafka-leader-election.sh, kafka-get-offsets.sh,
+kafka-dump-log.sh or kafka-broker-api-versions.sh.
 
 Each has --help. Without flags: one node on 127.0.0.1:%d, data in ./lockstep-data.`
 

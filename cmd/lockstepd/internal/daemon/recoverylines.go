@@ -15,8 +15,8 @@ func recoveryWaiting(_ *node, e *event.Event) string {
 	return fmt.Sprintf("%s has no leader, because no live replica is known to have all committed "+
 		"records: %s. Start the brokers that are down (with an empty disk only if theirs is dead), and "+
 		"upgrade those that cannot be queried. To end the wait and "+
-		"accept that records may be lost, run kafka-leader-election --election-type unclean "+
-		"--topic %s --partition %d, or set unclean.leader.election.enable=true on the topic",
+		"accept that records may be lost, run lockstepd kafka-leader-election.sh "+
+		"--bootstrap-server HOST:PORT --election-type unclean --topic %s --partition %d",
 		e.Partition, e.Note, e.Partition.Topic, e.Partition.Index)
 }
 

@@ -32,6 +32,7 @@ func Commands() map[string]Command {
 		"kafka-consumer-groups.sh":     runConsumerGroups,
 		"kafka-dump-log.sh":            runDumpLog,
 		"kafka-get-offsets.sh":         runGetOffsets,
+		"kafka-leader-election.sh":     runLeaderElection,
 		"kafka-metadata-quorum.sh":     runMetadataQuorum,
 		"kafka-topics.sh":              runTopics,
 	}

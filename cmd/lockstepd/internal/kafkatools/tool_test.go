@@ -18,6 +18,7 @@ import (
 // None of these commands names a server: they must fail before they would connect.
 func TestWrongCommandLinesAreRejected(t *testing.T) {
 	const groups, reset = "kafka-consumer-groups.sh ", "kafka-consumer-groups.sh --reset-offsets --group g "
+	const election = "kafka-leader-election.sh --election-type unclean "
 	const producer, consumer = "kafka-console-producer.sh --topic t ", "kafka-console-consumer.sh --topic t "
 	for _, c := range [][2]string{
 		{"kafka-console-producer.sh", "--topic is required"},
@@ -69,6 +70,11 @@ func TestWrongCommandLinesAreRejected(t *testing.T) {
 		{"kafka-configs.sh --describe --entity-type queues", "queues: not one of topics"},
 		{"kafka-cluster.sh", "must be cluster-id"},
 		{"kafka-cluster.sh unregister", "requires --id"},
+		{"kafka-leader-election.sh --all-topic-partitions", "must be preferred or unclean"},
+		{election, "exactly one of --topic, --all-topic-partitions"},
+		{election + "--topic t", "require each other"},
+		{election + "--all-topic-partitions --partition 0", "require each other"},
+		{election + "--path-to-json-file missing.json", "missing.json"},
 		{"kafka-metadata-quorum.sh describe", "exactly one of --status, --replication"},
 		{"kafka-get-offsets.sh --time yesterday", "neither Unix milliseconds nor one of"},
 		{"kafka-get-offsets.sh --time -7", "neither Unix milliseconds nor one of"},

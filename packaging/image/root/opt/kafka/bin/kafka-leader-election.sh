@@ -1,0 +1,2 @@
+#!/bin/sh
+exec /usr/bin/lockstepd kafka-leader-election.sh "$@"
