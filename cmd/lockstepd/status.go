@@ -83,6 +83,7 @@ func parseStatus(args []string, stdout, stderr io.Writer) (*statusCommand, error
 	case c.MaxDiskUse < 0 || c.MaxDiskUse > 100:
 		err = fmt.Errorf("--max-disk-use %d: must be between 0 and 100", c.MaxDiskUse)
 	default:
+		c.ClientFile = *config
 		if c.Client, err = clientconfig.FromFile(*config); err == nil {
 			err = c.Validate()
 		}

@@ -52,7 +52,8 @@ func TestStatusNamesFailuresOfNodes(t *testing.T) {
 	t.Parallel()
 	nodes := newCluster(t, 3, quickElections+"offsets.topic.num.partitions=1\nbroker.rack=east\n")
 	m, args := leaveLag(t, addrs(nodes), 3), statusArgs(nodes[0].addr(), "--timeout", "2s")
-	m.expect("kafka-topics.sh --create --topic solo --replica-assignment 3", exitOK)
+	m.expect("kafka-topics.sh --create --topic solo --replica-assignment 3 "+
+		"--config min.insync.replicas=1", exitOK)
 	awaitStatus(t, args, exitOK, "voters 1, 2, 3 ", "3 east "+nodes[2].addr()+" up", lagRow, "is healthy")
 
 	nodes[2].kill()
@@ -139,13 +140,15 @@ func TestStatusSaysWhatACLsHide(t *testing.T) {
 	awaitStatus(t, viewer, exitFailed, "the password in --command-config is wrong")
 	awaitStatus(t, statusArgs(seed, alice...), exitOK, "is healthy")
 
-	do("kafka-topics.sh --create --topic private")
+	do("kafka-topics.sh --create --topic private --replication-factor 3")
 	do("kafka-configs.sh --alter --user viewer --add-config SCRAM-SHA-256=[password=secret]")
 	awaitStatus(t, viewer, exitUnchecked, "0 in 0 topics", "hide topics or groups: the user lacks")
 	const allow = "kafka-acls.sh --add --allow-principal User:viewer --operation Describe "
 	do(allow + "--cluster")
 	awaitStatus(t, viewer, exitUnchecked, "not checked 1 hidden topic")
 	do(allow + "--topic *")
+	awaitStatus(t, viewer, exitUnchecked, "1 topic", "lacks DescribeConfigs")
+	do(allow + "--operation DescribeConfigs --topic *")
 	awaitStatus(t, viewer, exitOK, "1 topic", "is healthy")
 }
 

@@ -98,50 +98,98 @@ func (s *survey) countReplicas() {
 	slices.SortFunc(s.Brokers, func(a, b *Broker) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// readMinISRs reads min.insync.replicas only of the topics that are short of replicas.
+// readMinISRs reads min.insync.replicas of all topics. In a cluster that is too small for
+// checkCopies, it reads it only of those that are short of replicas.
 func (s *survey) readMinISRs(via *connection) {
 	var topics []string
 	for _, p := range s.partitions {
-		if len(p.isr) < len(p.replicas) {
+		if len(p.isr) < len(p.replicas) || len(s.Brokers) >= fullReplicas {
 			topics = append(topics, p.topic)
 		}
 	}
-	const key = "min.insync.replicas"
-	values, err := readConfig(via, kmsg.ConfigResourceTypeTopic, slices.Compact(topics), key)
+	found := map[string]describedConfig{}
+	err := eachConfig(via, kmsg.ConfigResourceTypeTopic, slices.Compact(topics), []string{minISRKey},
+		func(topic string, c describedConfig) { found[topic] = c })
 	if errors.Is(err, kerr.TopicAuthorizationFailed) {
-		s.note(key + " of some topics: the user lacks DescribeConfigs on them")
+		s.note(minISRKey + " of some topics: the user lacks DescribeConfigs on them")
 	} else if err != nil {
-		s.skip(key, err)
+		s.skip(minISRKey, err)
 	}
 	for _, p := range s.partitions {
-		p.minISR, _ = strconv.Atoi(values[p.topic]) // 0: unknown
+		p.minISR, _ = strconv.Atoi(textOf(found[p.topic].Value)) // 0: unknown
+		p.ownMinISR = found[p.topic].Source == kmsg.ConfigSourceDynamicTopicConfig
 	}
 }
+
+// readChoices reads the file of the first broker that responds, if a topic has too few copies.
+func (s *survey) readChoices() {
+	hasFlaw := func(c copies) bool { return c.lacksReplicas() || c.hasLowMinISR() }
+	if s.usableBrokers() < fullReplicas || len(s.links) == 0 ||
+		!slices.ContainsFunc(s.copiesOfTopics(), hasFlaw) {
+		return
+	}
+	id := slices.Min(slices.Collect(maps.Keys(s.links)))
+	s.choices = map[string]string{}
+	err := eachConfig(s.links[id], kmsg.ConfigResourceTypeBroker, []string{strconv.Itoa(int(id))},
+		choiceKeys(), func(_ string, c describedConfig) {
+			for _, synonym := range c.ConfigSynonyms { // a stored default may hide the file's value
+				if synonym.Source == kmsg.ConfigSourceStaticBrokerConfig {
+					s.choices[c.Name] = textOf(synonym.Value)
+				}
+			}
+		})
+	if err == nil {
+		var marks map[string]string
+		marks, err = readConfig(s.links[id], kmsg.ConfigResourceTypeBroker, []string{""}, confirmedKey)
+		if marks[""] == "true" {
+			s.choices[minISRKey] = "1"
+		}
+	}
+	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		s.note("whether the brokers' files allow fewer copies: the user lacks DescribeConfigs on " +
+			"the cluster")
+	} else if err != nil {
+		s.skip("whether the brokers' files allow fewer copies", err)
+	}
+}
+
+type describedConfig = kmsg.DescribeConfigsResponseResourceConfig
 
 // readConfig returns the value of a config by resource. It may return some with an error.
 func readConfig(
 	via *connection, kind kmsg.ConfigResourceType, names []string, key string,
 ) (values map[string]string, failure error) {
 	values = map[string]string{}
+	return values, eachConfig(via, kind, names, []string{key}, func(name string, c describedConfig) {
+		values[name] = textOf(c.Value)
+	})
+}
+
+// eachConfig calls f for some configs of some resources, also if others fail.
+func eachConfig(
+	via *connection, kind kmsg.ConfigResourceType, names, keys []string,
+	f func(resource string, c describedConfig),
+) (failure error) {
 	for some := range slices.Chunk(names, namesPerRequest) {
 		req := kmsg.NewPtrDescribeConfigsRequest()
+		req.IncludeSynonyms = kind == kmsg.ConfigResourceTypeBroker
 		for _, name := range some {
 			req.Resources = append(req.Resources, kmsg.DescribeConfigsRequestResource{
-				ResourceType: kind, ResourceName: name, ConfigNames: []string{key},
+				ResourceType: kind, ResourceName: name, ConfigNames: keys,
 			})
 		}
 		resp, err := request[*kmsg.DescribeConfigsResponse](via, req)
 		if err != nil {
-			return values, err
+			return err
 		}
 		for _, r := range resp.Resources {
 			failure = cmp.Or(failure, kerr.ErrorForCode(r.ErrorCode))
 			for _, c := range r.Configs {
-				values[r.ResourceName] = textOf(c.Value)
+				f(r.ResourceName, c)
 			}
 		}
 	}
-	return values, failure
+	return failure
 }
 
 // readOffsetsReplicas looks ahead for a cluster that has never had a group. It reports no failure,

@@ -22,6 +22,7 @@ func (a *affected) add(p *partition, lacking []int32) {
 }
 
 func (r *Report) checkPartitions() {
+	var waiting []*partition
 	var offline, underMinISR, underReplicated affected
 	isSilent := map[int32]bool{}
 	for _, b := range r.Brokers {
@@ -30,6 +31,8 @@ func (r *Report) checkPartitions() {
 	for _, p := range r.partitions {
 		missing := p.missing()
 		switch {
+		case p.leader < 0 && r.waitsForAbsent(p):
+			waiting = append(waiting, p)
 		case p.leader < 0:
 			offline.add(p, p.replicas)
 		case isSilent[p.leader]:
@@ -40,10 +43,11 @@ func (r *Report) checkPartitions() {
 			underReplicated.add(p, missing)
 		}
 	}
-	r.Totals.Partitions, r.Totals.Offline = len(r.partitions), len(offline.names)
+	r.Totals.Partitions, r.Totals.Offline = len(r.partitions), len(offline.names)+len(waiting)
 	r.Totals.UnderMinISR = len(underMinISR.names)
 	r.Totals.UnderReplicated = len(underReplicated.names)
 
+	r.reportWaiting(waiting)
 	r.report(offline, "without a leader that responds", Problem{
 		Kind: "partitions-offline", Severity: Error, Page: pageElections,
 		Cause: "no live replica is known to have all committed records; see the controller's log",
@@ -58,6 +62,46 @@ func (r *Report) checkPartitions() {
 		Kind: "partitions-under-replicated", Severity: Warning, Page: pagePartitions,
 		Cause: oneOf(underReplicated.brokers) + " " + lagging,
 	})
+}
+
+// isAbsent reports whether a broker's replicas may be unable to report their logs.
+func (r *Report) isAbsent(id int32) bool {
+	b := r.broker(id)
+	return b == nil || b.State != Up || b.diskFailure != nil ||
+		slices.ContainsFunc(b.Disks, func(d Disk) bool { return d.IsOffline })
+}
+
+// waitsForAbsent reports whether a partition without a leader has both live and absent replicas.
+func (r *Report) waitsForAbsent(p *partition) bool {
+	return slices.ContainsFunc(p.replicas, r.isAbsent) &&
+		slices.ContainsFunc(p.replicas, func(id int32) bool { return !r.isAbsent(id) })
+}
+
+// reportWaiting adds the partitions that an unclean election would bring back.
+func (r *Report) reportWaiting(waiting []*partition) {
+	if waiting == nil {
+		return
+	}
+	var a affected
+	for _, p := range waiting {
+		isLive := func(id int32) bool { return !r.isAbsent(id) }
+		a.add(p, slices.DeleteFunc(slices.Clone(p.replicas), isLive))
+	}
+	which := "--all-topic-partitions"
+	if p := waiting[0]; len(waiting) == 1 {
+		which = fmt.Sprintf("--topic=%s --partition %d", p.topic, p.index)
+	}
+	whom := "broker "
+	if slices.Sort(a.brokers); len(a.brokers) > 1 {
+		whom = "brokers "
+	}
+	r.report(a, "without a leader, waiting for "+whom+some(a.brokers, 6), Problem{
+		Kind: "partitions-offline", Severity: Error, Page: pageElections,
+		Commands: []string{r.command("kafka-leader-election.sh", "--election-type unclean "+which)},
+	})
+	r.Problems[len(r.Problems)-1].Cause += ", and the live replicas may lack acknowledged records. " +
+		"The absent replicas' return ends the wait without a loss. The command ends it, and " +
+		"ACCEPTS THE LOSS of those records"
 }
 
 func (r *Report) checkReassignments() {
@@ -80,11 +124,7 @@ func (r *Report) report(a affected, what string, p Problem) {
 	if len(a.names) == 0 {
 		return
 	}
-	// A user knows the own topics better than the internal ones.
-	isInternal := func(name string) bool { return strings.HasPrefix(name, "__") }
-	own := slices.DeleteFunc(slices.Clone(a.names), isInternal)
-	internal := slices.DeleteFunc(slices.Clone(a.names), func(s string) bool { return !isInternal(s) })
-	p.Partitions = append(own, internal...)
+	p.Partitions = ownFirst(a.names)
 	p.Text = fmt.Sprintf("%s %s: %s", count(len(a.names), "partition"), what, some(p.Partitions, 3))
 
 	var troubles []string
@@ -97,6 +137,14 @@ func (r *Report) report(a affected, what string, p Problem) {
 		p.Cause = some(troubles, 4)
 	}
 	r.add(p)
+}
+
+// ownFirst puts internal topics or their partitions last: a user knows the own ones better.
+func ownFirst(names []string) []string {
+	isInternal := func(name string) bool { return strings.HasPrefix(name, "__") }
+	own := slices.DeleteFunc(slices.Clone(names), isInternal)
+	internal := slices.DeleteFunc(slices.Clone(names), func(s string) bool { return !isInternal(s) })
+	return append(own, internal...)
 }
 
 // troubleOf says why a broker cannot keep its replicas in sync, or nothing.

@@ -36,6 +36,7 @@ func (r *Report) diagnose(maxDiskUse int) {
 		r.checkDisks(b, maxDiskUse)
 	}
 	r.checkPartitions()
+	r.checkCopies()
 	r.checkReassignments()
 	r.checkGroups()
 	r.checkOffsetsTopic()

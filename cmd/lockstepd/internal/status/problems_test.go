@@ -82,6 +82,14 @@ var mishaps = []mishap{
 		[]string{"partitions-under-replicated: broker 2 is running, but"}},
 	{"an election waits", func(r *Report) { r.partitions[0].leader = -1 },
 		[]string{"partitions-offline: all committed records"}},
+	{"an election waits for a broker", func(r *Report) {
+		r.fail(Down, 3)
+		r.partitions[0].leader = -1
+	}, []string{"partitions-offline: broker 3 is down, and the live replicas", "broker-down: "}},
+	{"a topic has one replica", func(r *Report) { r.keep("t", 1, 1, false) },
+		[]string{"topics-few-replicas: fewer brokers"}},
+	{"a topic acknowledges with one replica", func(r *Report) { r.keep("t", 3, 1, false) },
+		[]string{"topics-low-min-isr: older release"}},
 	{"a disk is full", func(r *Report) {
 		r.fail(Up, 2)
 		r.broker(2).Disks[0].Free = 1 << 20

@@ -30,6 +30,10 @@ type Report struct {
 	noController error
 	// offsetsReplicas is the replication factor of __consumer_offsets, if that does not exist yet.
 	offsetsReplicas int
+	// choices has the values of choiceKeys that a broker's file sets.
+	choices map[string]string
+	// connectFlags connect another command to the cluster.
+	connectFlags string
 }
 
 // Problem is something that an operator should mend.
@@ -41,6 +45,14 @@ type Problem struct {
 	Page     string   `json:"page"`  // of the manual, with the remedy
 	// Partitions has all that the problem affects, and Text only the first few.
 	Partitions []string `json:"partitions,omitempty"`
+	Topics     []string `json:"topics,omitempty"` // likewise
+	// Commands end the problem, in this order. Cause says if they lose something.
+	Commands []string `json:"commands,omitempty"`
+}
+
+// command returns a command line of lockstepd for this cluster.
+func (r *Report) command(name, flags string) string {
+	return fmt.Sprintf("lockstepd %s %s %s", name, r.connectFlags, flags)
 }
 
 // Severity says whether clients notice a problem.
@@ -161,7 +173,8 @@ type partition struct {
 	replicas, isr []int32
 	// adding and removing are replicas that a reassignment moves.
 	adding, removing []int32
-	minISR           int // 0: unknown
+	minISR           int  // 0: unknown
+	ownMinISR        bool // it is a config of the topic
 }
 
 // missing returns the replicas that are outside the ISR, and that no reassignment is adding.

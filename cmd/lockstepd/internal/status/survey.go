@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -32,6 +34,7 @@ const (
 type Options struct {
 	Servers    []string // at least one
 	Client     []kgo.Opt
+	ClientFile string        // that Client is from, or empty
 	Timeout    time.Duration // of one request
 	MaxDiskUse int           // a higher percentage is a problem
 }
@@ -74,18 +77,33 @@ func (s *survey) run() error {
 	if err := s.readMetadata(via); err != nil {
 		return err
 	}
+	s.connectFlags = "--bootstrap-server " + shellWord(seed.address)
+	if s.ClientFile != "" {
+		s.connectFlags += " --command-config " + shellWord(s.ClientFile)
+	}
 	s.readFencedBrokers(via)
-	s.readMinISRs(via)
 	s.readReassignments(via)
 	s.countReplicas()
+	s.readMinISRs(via)
 	s.eachBroker(s.visit)
 	s.noteMissingGroups()
 	s.readLag()
 	s.measureReassignments()
 	s.findHiddenTopics(via)
 	s.readOffsetsReplicas()
+	s.readChoices()
 	slices.Sort(s.Unchecked)
 	return nil
+}
+
+var plainWord = regexp.MustCompile(`^[\w./:@+-]+$`)
+
+// shellWord quotes a text unless a shell takes it as it is.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 func listBrokers(c *connection) (*kmsg.MetadataResponse, error) {

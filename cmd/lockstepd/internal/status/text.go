@@ -18,7 +18,10 @@ const (
 	mostGroups        = 5
 	mostReassignments = 3
 	mostOfOneKind     = 2
+	mostCommands      = 4
 )
+
+const commandLabel = "  run"
 
 // Text is the report for people. It wraps the problems to a width in columns; 0: it does not.
 func (r *Report) Text(columns int) string {
@@ -26,7 +29,14 @@ func (r *Report) Text(columns int) string {
 	if r.Cluster != "" {
 		sections = []string{r.summary(), r.brokerTable(), r.reassignmentTable(), r.groupTable()}
 	}
-	sections = append(sections, terminal.Fit(r.problemList(), columns))
+	var problems strings.Builder
+	for line := range strings.Lines(r.problemList()) {
+		if !strings.HasPrefix(line, commandLabel+" ") { // a command must stay whole, to be copied
+			line = terminal.Fit(line, columns)
+		}
+		problems.WriteString(line)
+	}
+	sections = append(sections, problems.String())
 	return strings.Join(slices.DeleteFunc(sections, func(s string) bool { return s == "" }), "\n")
 }
 
@@ -150,7 +160,14 @@ func (r *Report) problemList() string {
 		if more := all[p.Kind] - mostOfOneKind; more > 0 && listed[p.Kind] == mostOfOneKind {
 			text += fmt.Sprintf(" (and %d more like it)", more)
 		}
-		rows = append(rows, []any{p.Severity, text}, []any{"  cause", p.Cause}, []any{"  see", p.Page})
+		rows = append(rows, []any{p.Severity, text}, []any{"  cause", p.Cause})
+		for _, command := range p.Commands[:min(len(p.Commands), mostCommands)] {
+			rows = append(rows, []any{commandLabel, command})
+		}
+		if more := len(p.Commands) - mostCommands; more > 0 {
+			rows = append(rows, []any{"  then", fmt.Sprintf("%d more, which --json lists", more)})
+		}
+		rows = append(rows, []any{"  see", p.Page})
 	}
 	for _, what := range r.Unchecked {
 		rows = append(rows, []any{"not checked", what})
