@@ -21,8 +21,10 @@ type restoreOptions struct {
 	brokers []int32
 	json    bool
 
-	withoutTiering bool
-	inContainer    bool
+	replicas        int
+	acceptDeletions bool
+	withoutTiering  bool
+	inContainer     bool
 }
 
 // runRestore is "lockstepd restore": exit code 0 if the node can start with what the backup has, 1 if not, 2 if it was asked for in a wrong way.
@@ -34,6 +36,8 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 	flags.BoolVar(&o.inContainer, "container", false, "take the node's settings from the "+
 		"environment, as lockstepd container does")
 	flags.Int32SliceVar(&o.brokers, "brokers", nil, "`ids` of all brokers of the restored cluster; default: those of the backup, or the single node")
+	flags.IntVar(&o.replicas, "replication-factor", backup.UsualReplicas, "give each partition at "+
+		"least `N` replicas, if there are so many brokers. Pass the same on all nodes")
 	o.addClusterFlags(flags, "backup")
 	flags.BoolVar(&o.json, "json", false, "print what was restored as JSON")
 	flags.Usage = func() {
@@ -47,6 +51,9 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 	}
 	if err == nil && flags.NArg() != 1 {
 		err = errors.New("restore takes one backup directory; see lockstepd restore --help")
+	}
+	if err == nil && o.replicas < 1 {
+		err = fmt.Errorf("--replication-factor %d: must be at least 1", o.replicas)
 	}
 	var r backup.RestoreOptions
 	if err == nil {
@@ -81,6 +88,8 @@ func (o *restoreOptions) addClusterFlags(flags *pflag.FlagSet, origin string) {
 		"controllers")
 	flags.BoolVar(&o.withoutTiering, "without-tiering", false, "restore tiered topics as ordinary "+
 		"topics, which keep all their records on disk. Pass it on all nodes")
+	flags.BoolVar(&o.acceptDeletions, "accept-deletions", false, "proceed although this node's "+
+		"configuration may delete records or offsets that the source kept")
 }
 
 // spaceLine prints the size of a restore with tiered topics, which exceeds that of the old disks.
@@ -149,7 +158,10 @@ func (o *restoreOptions) load(warn func(string)) (*config.Config, error) {
 func (o *restoreOptions) optionsFor(cfg *config.Config, stderr io.Writer) (
 	r backup.RestoreOptions, err error,
 ) {
-	r = backup.RestoreOptions{Config: cfg, Brokers: o.brokers, WithoutTiering: o.withoutTiering}
+	r = backup.RestoreOptions{
+		Config: cfg, Brokers: o.brokers, Replicas: o.replicas, WithoutTiering: o.withoutTiering,
+		AcceptDeletions: o.acceptDeletions,
+	}
 	if r.Brokers == nil && isAlone(cfg) {
 		r.Brokers = []int32{cfg.NodeID}
 	}

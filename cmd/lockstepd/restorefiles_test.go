@@ -83,8 +83,8 @@ func TestRestoreReadsOnlyRegularFilesWithinTheBackup(t *testing.T) {
 		dir, moved := earlierBackup(t), filepath.Join(t.TempDir(), "moved")
 		name := filepath.Join(dir, c.name)
 		mustSucceed(t, os.Rename(name, moved), c.replace(moved, name))
-		if code, out := runCommand(t, t.TempDir(), "restore", dir); code != exitFailed ||
-			!strings.Contains(out, c.says) {
+		code, out := runCommand(t, t.TempDir(), "restore", dir, "--accept-deletions")
+		if code != exitFailed || !strings.Contains(out, c.says) {
 			t.Errorf("%s: exit code %d: %s", c.name, code, out)
 		}
 	}
@@ -104,7 +104,7 @@ func TestRestoreFollowsNoLinkOutOfALogDirectory(t *testing.T) {
 			write(t, filepath.Join(data, "restore.unfinished"), "")
 		}
 		mustSucceed(t, os.Symlink(other, filepath.Join(data, link)))
-		code, out := runCommand(t, home, "restore", dir)
+		code, out := runCommand(t, home, "restore", dir, "--accept-deletions")
 		if read(t, other) != "not the broker's" || read(t,
 			filepath.Join(data, ".notes")) != "the operator's" {
 			t.Errorf("with the link %s, restore changed a file that is not its own: %s", link, out)
@@ -121,7 +121,8 @@ func TestRestoreDoesNotDeleteABackupWithinTheLogDirectory(t *testing.T) {
 	dir := earlierBackup(t)
 	data := filepath.Dir(dir)
 	write(t, filepath.Join(data, "restore.unfinished"), "")
-	code, out := runCommand(t, t.TempDir(), "restore", dir, "--set", "log.dirs="+data)
+	code, out := runCommand(t, t.TempDir(), "restore", dir, "--accept-deletions",
+		"--set", "log.dirs="+data)
 	if code != exitFailed || !strings.Contains(out, "contains the backup") ||
 		read(t, filepath.Join(dir, "backup.json")) == "" {
 		t.Errorf("exit code %d: %s", code, out)
@@ -131,7 +132,8 @@ func TestRestoreDoesNotDeleteABackupWithinTheLogDirectory(t *testing.T) {
 // The first log directory has lost its marker, and the second has not.
 func TestRestoreThatWasInterruptedBetweenTwoDirectoriesFinishes(t *testing.T) {
 	t.Parallel()
-	home, args := t.TempDir(), []string{"restore", earlierBackup(t), "--set", "log.dirs=a,b"}
+	home := t.TempDir()
+	args := []string{"restore", earlierBackup(t), "--accept-deletions", "--set", "log.dirs=a,b"}
 	mustRun(t, home, args...)
 	marker := filepath.Join(home, "b", "restore.unfinished")
 	write(t, marker, "of another restore\n")
@@ -175,7 +177,7 @@ func TestOnlyTheOwnerCanReadCredentials(t *testing.T) {
 		fmt.Sprintf("listeners=PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d", ports[0], ports[1]))
 	out := t.TempDir()
 	mustSucceed(t, os.Mkdir(p.data(), 0o755), os.Chmod(p.data(), 0o755), os.Chmod(out, 0o755))
-	mustRun(t, p.dir, "restore", earlierBackup(t), "--add-scram",
+	mustRun(t, p.dir, "restore", earlierBackup(t), "--accept-deletions", "--add-scram",
 		"SCRAM-SHA-256=[name="+user+",password=pw]")
 	p.start()
 	p.awaitReady()

@@ -94,13 +94,10 @@ func TestProcedureRestoreFromABackup(t *testing.T) {
 		file := filepath.Join(p.dir, "server.properties")
 		write(t, file, strings.Replace(read(t, file), keeps, "", 1))
 		out := mustRun(t, p.dir, "restore", dir, "--config", "server.properties")
-		mustMention(t, out, "warning: this node has offsets.retention.minutes=10080",
-			"set offsets.retention.minutes=525600")
 		if strings.Contains(out, "lacks") || strings.Contains(out, "differs") ||
-			strings.Contains(out, "replicas") {
+			strings.Contains(out, "replicas") || strings.Contains(out, "retention") {
 			t.Errorf("a needless warning:\n%s", out)
 		}
-		write(t, file, read(t, file)+"offsets.retention.minutes=525600\n")
 	}
 	startAll(nodes)
 
@@ -128,21 +125,16 @@ func TestRestoreKeepsTheSourcesDefaultsOnAStricterNode(t *testing.T) {
 	mustRun(t, q.dir, append([]string{"restore", dir}, stricter...)...)
 	q.start()
 	q.awaitReady()
-	described, err := kadm.NewClient(newClient(t,
-		[]string{q.addr()})).DescribeTopicConfigs(deadline(t), topic)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var got strings.Builder
-	for _, c := range described[0].Configs {
-		fmt.Fprintf(&got, " %s=%s\n", c.Key, c.MaybeValue())
-	}
-	mustMention(t, got.String(), " retention.ms=604800000\n", " cleanup.policy=delete\n")
+	expectConfigs(t, []string{q.addr()}, topic, "retention.ms=604800000", "cleanup.policy=delete")
 
 	// A broker that is no controller cannot set topic configs.
-	out := mustRun(t, t.TempDir(), append([]string{"restore", dir, "--brokers", "1,2,3",
+	args := append([]string{"restore", dir, "--brokers", "1,2,3", "--replication-factor", "1",
 		"--set", "process.roles=broker", "--set", "listeners=PLAINTEXT://127.0.0.1:0",
-		"--set", "controller.quorum.voters=9@127.0.0.1:9093"}, stricter...)...)
+		"--set", "controller.quorum.voters=9@127.0.0.1:9093"}, stricter...)
+	if code, out := runCommand(t, t.TempDir(), args...); code != exitFailed {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+	out := mustRun(t, t.TempDir(), append(args, "--accept-deletions")...)
 	mustMention(t, out, "retention.ms=604800000 for "+topic, "every controller",
 		"3 brokers, but these topics have fewer than 3 replicas, as in the backup: "+topic)
 }
@@ -167,7 +159,10 @@ func TestBackupOfAnEarlierReleaseIsRestoredWithAWarning(t *testing.T) {
 	t.Parallel()
 	p := newProc(t, "restored", "--set", "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
 		"--set", "log.retention.hours=-1", "--set", "offsets.retention.minutes=100000000")
-	mustMention(t, mustRun(t, p.dir, "restore", earlierBackup(t)),
+	if code, out := runCommand(t, p.dir, "restore", earlierBackup(t)); code != exitFailed {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+	mustMention(t, mustRun(t, p.dir, "restore", earlierBackup(t), "--accept-deletions"),
 		"warning: the backup lacks the retention",
 		"retention.ms=604800000 for events", "warning: the backup lacks the source's "+
 			"offsets.retention.minutes")

@@ -109,6 +109,7 @@ func (o *promoteOptions) read(node standby.Node, stderr io.Writer) error {
 	}
 	r, err := o.restore.optionsFor(node.Config, stderr)
 	o.Formatting, o.Users, o.WithoutTiering = r.Formatting, r.Users, r.WithoutTiering
+	o.AcceptDeletions = r.AcceptDeletions
 	return err
 }
 
@@ -203,6 +204,9 @@ func (o *promoteOptions) flagsForOthers(p *standby.Promotion) string {
 	}
 	if o.WithoutTiering {
 		flags += " --without-tiering"
+	}
+	if o.AcceptDeletions {
+		flags += " --accept-deletions"
 	}
 	if o.node.formatArgs != nil || o.node.config == "" { // each container has its own
 		return flags

@@ -83,6 +83,7 @@ func (p *Promotion) run() {
 	o := standby.PromoteOptions{
 		Node: p.node.asStandby(p.host), Cut: p.cut, Without: p.without,
 		Formatting: p.node.restoredQuorum(), Confirm: func(*standby.Promotion) error { return nil },
+		AcceptDeletions: true, // as in a restore
 	}
 	p.host.Go(func() {
 		if p.Result, p.Failure = standby.Promote(o); errors.Is(p.Failure, standby.ErrPromoted) {

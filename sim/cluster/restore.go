@@ -36,6 +36,11 @@ func (r *Restore) run() {
 	o := backup.RestoreOptions{
 		Host: r.host, Dir: r.host.Dir("backup", r.from), Config: n.config, Formatting: n.restoredQuorum(),
 		Brokers: schedule.BrokerIDs(&n.Cluster.schedule.Options.Cluster),
+		// A run may have changed a key of one broker only.
+		AcceptDeletions: true,
+	}
+	if !n.config.HasKafkaDefaults() {
+		o.Replicas = backup.UsualReplicas
 	}
 	for i, name := range backup.LogDirPaths(n.config) {
 		o.LogDirs = append(o.LogDirs, r.host.Dir(name, n.Disks()[i]))

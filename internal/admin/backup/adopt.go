@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lockstep/lockstep/core"
 	"github.com/lockstep/lockstep/core/api"
@@ -36,6 +37,8 @@ type AdoptOptions struct {
 	Replicas func(p event.Partition, topicID [16]byte) []int32
 	// Absent are brokers that may lack the cut. They are not in sync.
 	Absent []int32
+	// Now is the time of the promotion; zero for a plan that only looks for warnings.
+	Now time.Time
 }
 
 // Adoption gives a node the metadata of a new cluster, whose logs the node already has.
@@ -44,12 +47,15 @@ type Adoption struct {
 	// adopt the same cut.
 	Cluster  string
 	Warnings []string // what the new cluster lacks of the source
+	// Refusal is why no promotion may begin: the node may delete what the source kept.
+	Refusal error
 
 	o          RestoreOptions
 	formatting core.Formatting
 }
 
-// PlanAdoption does no I/O. It fails if the node could not serve the cut.
+// PlanAdoption writes nothing, and reads nothing without a time. It fails if the node could not
+// serve the cut.
 func PlanAdoption(o AdoptOptions) (*Adoption, error) {
 	records, err := o.Settings.recordsFor(o.Cut)
 	if err != nil {
@@ -64,12 +70,19 @@ func PlanAdoption(o AdoptOptions) (*Adoption, error) {
 		return nil, err
 	}
 	r.nodes.absent = o.Absent
-	records, lowered := lowerFeatures(records)
+	records, lowered := lowerFeatures(dropSingleCopy(o.Config, records))
 	node := newNodeConfig(o.Config, records)
-	records = slices.Concat(records, node.overrides(m.Topics))
-	a := &Adoption{Cluster: m.Cluster, o: r.o}
+	overrides := node.overrides(m.Topics)
+	records = slices.Concat(records, overrides)
+	extended, err := r.extendRetention(newNodeConfig(o.Config, records), o.Now, o.LogDirs)
+	if err != nil {
+		return nil, err
+	}
+	records = append(records, extended...)
+	a := &Adoption{Cluster: m.Cluster, Refusal: r.checkDeletions(node, overrides, o.Now), o: r.o}
 	a.formatting = r.formatting(append(records, producerIDsAfter(o.Cut.Producer)))
-	a.Warnings = slices.Concat(o.Settings.Notes, lowered, unknownKeyWarnings(records))
+	a.Warnings = slices.Concat(o.Settings.Notes, lowered, unknownKeyWarnings(records),
+		r.extensionWarnings(extended, o.Now))
 	if o.Config.Broker {
 		a.Warnings = append(a.Warnings, node.settingWarnings(m.Settings)...)
 		a.Warnings = append(a.Warnings, node.minISRWarnings()...)
@@ -99,6 +112,7 @@ func (o *AdoptOptions) manifest() *Manifest {
 		t := &m.Topics[len(m.Topics)-1]
 		t.Partitions = append(t.Partitions, Partition{
 			Index: p.Index, Replicas: o.Replicas(p, topicID), LeaderEpoch: at.LeaderEpoch + EpochStep,
+			Start: at.Start, End: at.End,
 		})
 	})
 	return m

@@ -15,6 +15,7 @@ type nodes struct {
 	brokers []int32
 	same    bool               // the brokers are those that the backup was made of
 	dirs    map[int32][16]byte // the log directory that a broker's replicas are in
+	atLeast int                // replicas of each partition
 	absent  []int32            // brokers whose replicas lack records
 }
 
@@ -44,13 +45,15 @@ func directoryID(m *Manifest, broker int32) (id [16]byte) {
 }
 
 // replicas returns the brokers that get a partition: those that had it, or as many of the other
-// brokers, in turn.
+// brokers, in turn. A partition with too few gets the next ones too.
 func (n *nodes) replicas(topic int, p *Partition) (ids []int32) {
 	if n.same {
-		return p.Replicas
+		ids = slices.Clone(p.Replicas)
 	}
-	for i := range min(len(p.Replicas), len(n.brokers)) {
-		ids = append(ids, n.brokers[(topic+int(p.Index)+i)%len(n.brokers)])
+	for i := 0; i < len(n.brokers) && len(ids) < max(len(p.Replicas), n.atLeast); i++ {
+		if id := n.brokers[(topic+int(p.Index)+i)%len(n.brokers)]; !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
 	}
 	return ids
 }

@@ -29,6 +29,11 @@ type RestoreOptions struct {
 	LogDirs []seam.Dir
 	// Brokers are all that the restored cluster has; the same on each node. nil: those that the backup was made of.
 	Brokers []int32
+	// Replicas is how many each partition gets at least, if there are so many brokers; the same on
+	// each node. So it cannot follow from a node's configuration.
+	Replicas int
+	// AcceptDeletions lets a node proceed that may delete records or offsets which the source kept.
+	AcceptDeletions bool
 	// Formatting names the voters. The cluster's id and the metadata are the backup's.
 	Formatting core.Formatting
 	Users      []metadata.Record        // credentials besides those of the backup
@@ -74,12 +79,21 @@ func Restore(o RestoreOptions) (*Manifest, error) {
 	if err := r.plan(); err != nil {
 		return nil, err
 	}
-	node := newNodeConfig(o.Config, records)
+	records = dropSingleCopy(o.Config, records)
+	node, now := newNodeConfig(o.Config, records), o.Host.Now()
 	overrides := node.overrides(m.Topics)
+	if err := r.checkDeletions(node, overrides, now); err != nil {
+		return nil, err
+	}
+	records = slices.Concat(records, overrides)
+	extended, err := r.extendRetention(newNodeConfig(o.Config, records), now, []seam.Dir{o.Dir})
+	if err != nil {
+		return nil, err
+	}
 	marked := r.leftSealed()
 	if marked == nil {
 		marked = o.LogDirs
-		if err := r.write(slices.Concat(records, overrides)); err != nil {
+		if err := r.write(slices.Concat(records, extended)); err != nil {
 			return nil, err
 		}
 	}
@@ -90,7 +104,8 @@ func Restore(o RestoreOptions) (*Manifest, error) {
 	}
 	restored := *m
 	restored.Topics, restored.Warnings = r.own, r.warnings(node, overrides)
-	restored.Warnings = append(restored.Warnings, r.credentialWarnings()...)
+	restored.Warnings = slices.Concat(r.extensionWarnings(extended, now), restored.Warnings,
+		r.credentialWarnings())
 	return &restored, nil
 }
 
@@ -155,27 +170,34 @@ func (r *restore) formatting(records []metadata.Record) core.Formatting {
 }
 
 // warnings returns what the operator must check before starting the node.
-func (r *restore) warnings(node *nodeConfig, overrides []metadata.Record) (warnings []string) {
-	cfg := r.o.Config
-	if !cfg.Broker {
+func (r *restore) warnings(node *nodeConfig, overrides []metadata.Record) []string {
+	if !r.o.Config.Broker {
 		return nil
 	}
-	// Only the overrides of the first active controller take effect, and its file may differ.
-	if isAlone := cfg.Controller && len(cfg.Voters) == 1; !isAlone && overrides != nil {
-		warnings = append(warnings, "this node's configuration differs from the source's "+
-			strings.Join(describeOverrides(overrides), "; ")+". The topics keep these values only if "+
-			"every controller is restored with the same log.* keys as this node")
-	}
-	return slices.Concat(warnings, node.unknownRetentionWarnings(r.from),
+	return slices.Concat(r.differenceWarnings(overrides), node.unknownRetentionWarnings(r.from),
 		node.settingWarnings(r.from.Settings), r.replicaWarnings(), r.tieringWarnings())
 }
 
-// usualReplicas is the replication factor below which restore warns, if there are enough brokers.
-const usualReplicas = 3
+// differenceWarnings is for a node that is not the only controller. Only the overrides of the first
+// active controller take effect, and its file may differ.
+func (r *restore) differenceWarnings(overrides []metadata.Record) []string {
+	if cfg := r.o.Config; cfg.Controller && len(cfg.Voters) == 1 || overrides == nil {
+		return nil
+	}
+	return []string{"this node's configuration differs from the source's " +
+		strings.Join(describeOverrides(overrides), "; ") + ". The topics keep these values only if " +
+		"every controller is restored with the same log.* keys as this node"}
+}
 
-// replicaWarnings names the topics with fewer replicas than the brokers allow. Restore adds none.
+// UsualReplicas is the replication factor below which restore warns, if there are enough brokers.
+const UsualReplicas = 3
+
+// replicaWarnings names the topics with fewer replicas than the brokers allow.
 func (r *restore) replicaWarnings() []string {
-	allowed := min(len(r.nodes.brokers), usualReplicas)
+	allowed := min(len(r.nodes.brokers), UsualReplicas)
+	if r.o.Replicas >= allowed {
+		return nil
+	}
 	var names []string
 	for _, t := range r.from.Topics {
 		if slices.ContainsFunc(t.Partitions, func(p Partition) bool { return len(p.Replicas) < allowed }) {
@@ -220,6 +242,7 @@ func (r *restore) plan() error {
 		given[v.ID] = v.DirectoryID
 	}
 	r.nodes = newNodes(r.from, brokers, given)
+	r.nodes.atLeast = r.o.Replicas
 	if !cfg.Broker {
 		return nil
 	}

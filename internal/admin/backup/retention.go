@@ -28,7 +28,7 @@ var keptKeys = slices.Concat(retentionKeys, tieringKeys)
 // expiryKeys are the broker keys that delete state when their value is too low, with that state.
 // No topic can override them, so restore can only tell the operator what to set.
 var expiryKeys = []struct{ key, deletes string }{
-	{"offsets.retention.minutes", "committed offsets"},
+	{offsetsRetentionKey, "committed offsets"},
 	{"transactional.id.expiration.ms", "transactional ids"},
 	{"producer.id.expiration.ms", "the state of idempotent producers"},
 }
@@ -124,6 +124,9 @@ func (n *nodeConfig) settingWarnings(source map[string]string) (warnings []strin
 			"the source cluster, before you start it", key, own, effect, key, source[key]))
 	}
 	for _, k := range expiryKeys {
+		if k.key == offsetsRetentionKey && !n.file.HasKafkaDefaults() && !n.file.IsSet(k.key) {
+			continue // offsets do not expire by time
+		}
 		text, _ := n.file.BrokerValue(k.key, n.dynamic)
 		own, _ := strconv.ParseInt(text, 10, 64) // config.Parse has checked it
 		if theirs, err := strconv.ParseInt(source[k.key], 10, 64); err == nil && own < theirs {

@@ -264,6 +264,9 @@ func (f *follower) tryAdoption(c *backup.Cut, s *backup.Settings) []string {
 	if err != nil {
 		return []string{"a promotion would fail: " + err.Error()}
 	}
+	if a.Refusal != nil {
+		return append(a.Warnings, "a promotion would fail: "+a.Refusal.Error())
+	}
 	return a.Warnings
 }
 

@@ -22,8 +22,10 @@ type PromoteOptions struct {
 	// Without are nodes that are lost. The chosen cut need not be on them.
 	Without        []int32
 	WithoutTiering bool
-	Formatting     core.Formatting   // names the voters
-	Users          []metadata.Record // credentials besides those of the source
+	// AcceptDeletions lets a node proceed that may delete records or offsets which the source kept.
+	AcceptDeletions bool
+	Formatting      core.Formatting   // names the voters
+	Users           []metadata.Record // credentials besides those of the source
 	// QuietAfter makes the promotion fail unless it loses nothing that was written before that
 	// time, and the source has stopped taking writes. It may be zero.
 	QuietAfter time.Time
@@ -179,7 +181,8 @@ func (p *promoter) plan(kept *Kept, c *backup.Cut) (*backup.Adoption, *Promotion
 	}
 	o := p.adoptOptions(p.id, c, settings)
 	o.Formatting, o.Users = p.Formatting, p.Users
-	o.WithoutTiering, o.Absent = p.WithoutTiering, p.Without
+	o.WithoutTiering, o.Absent, o.Now = p.WithoutTiering, p.Without, p.Host.Now()
+	o.AcceptDeletions = p.AcceptDeletions || p.id.Promotion != nil
 	promotion := &Promotion{
 		Source: p.id.Source, Cut: kept.ID, AsOf: c.Taken, Topics: len(c.Topics), Without: p.Without,
 	}
@@ -199,7 +202,7 @@ func (p *promoter) plan(kept *Kept, c *backup.Cut) (*backup.Adoption, *Promotion
 		return nil, nil, err
 	}
 	promotion.Cluster, promotion.Warnings = a.Cluster, a.Warnings
-	return a, promotion, nil
+	return a, promotion, a.Refusal
 }
 
 func lossWarnings(s *Status) (warnings []string) {
