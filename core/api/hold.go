@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lockstep/lockstep/core/auth"
@@ -78,6 +79,8 @@ func (k *call) lacks() lack {
 	switch req := k.req.Body.(type) {
 	case *kmsg.FetchRequest:
 		l.atFetch(req)
+	case *kmsg.OffsetFetchRequest:
+		l.atOffsetFetch(req)
 	case *kmsg.MetadataRequest:
 		for i := range req.Topics {
 			l.topic(refOf(&req.Topics[i]))
@@ -166,6 +169,28 @@ func (l *looking) atFetch(req *kmsg.FetchRequest) {
 		t := l.topic(topicRef{id: req.Topics[i].TopicID, name: req.Topics[i].Topic})
 		for j := range req.Topics[i].Partitions {
 			l.partition(t, req.Topics[i].Partitions[j].Partition)
+		}
+	}
+}
+
+// atOffsetFetch looks for a partition that may just have been added. With Lockstep's defaults a
+// group starts there at offset 0, and a response without an offset would make it skip records.
+func (l *looking) atOffsetFetch(req *kmsg.OffsetFetchRequest) {
+	if l.server.Config.HasKafkaDefaults() {
+		return
+	}
+	for _, g := range fetchedGroups(req) {
+		for _, asked := range g.Topics {
+			t := l.server.topicByName(asked.Topic)
+			if req.Version >= 10 {
+				t = l.server.topicByID(asked.TopicID)
+			}
+			isNew := func(index int32) bool { return int(index) >= len(t.Partitions) }
+			if t != nil && slices.ContainsFunc(asked.Partitions, isNew) &&
+				l.has(auth.TopicResource, t.Name) {
+				l.lack = lacksNews
+				return
+			}
 		}
 	}
 }

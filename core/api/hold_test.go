@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -117,5 +118,40 @@ func TestNewsWaitForTheNextController(t *testing.T) {
 	x.code("metadata", ask[*kmsg.MetadataResponse](x, metadataOf("none")).Topics[0].ErrorCode, kerr.UnknownTopicOrPartition)
 	if leader, _ := asked.broker.Raft().LeaderAndEpoch(); leader < 0 {
 		t.Error("it answered before it knew the next controller")
+	}
+}
+
+func TestAGroupStartsANewPartitionAtZeroWithTheNextRequest(t *testing.T) {
+	c := start(t, 3, "offsets.topic.num.partitions=3")
+	x := c.dial(c.active().id, clientPort)
+	id := x.topic("grows", 1)
+	for i, group := range []string{"a", "b", "c"} { // each has another coordinator
+		coordinator := x.awaitCoordinator(0, group)
+		home := c.dial(coordinator, clientPort)
+		commit := commitRequest(8, "grows", id, 7, nil)
+		commit.Group = group
+		c.until("the group has committed", func() bool {
+			return ask[*kmsg.OffsetCommitResponse](home, commit).Topics[0].Partitions[0].ErrorCode == 0
+		})
+		if from := c.active(); from.id != coordinator { // its metadata lags
+			const lag = 100 * time.Millisecond
+			c.net.SetDelay(from.host.Name(), c.nodes[coordinator-1].host.Name(), lag, lag)
+		}
+		added := int32(i + 1)
+		grow := kmsg.NewPtrCreatePartitionsRequest()
+		grow.Version, grow.TimeoutMillis = 3, 10_000
+		grow.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: "grows", Count: added + 1}}
+		x.code("grow", ask[*kmsg.CreatePartitionsResponse](x, grow).Topics[0].ErrorCode, nil)
+		fetch := kmsg.NewPtrOffsetFetchRequest()
+		fetch.Version, fetch.Group = 7, group
+		for index, want := range []int64{0, -1} {
+			asked := []int32{added + int32(index)}
+			fetch.Topics = []kmsg.OffsetFetchRequestTopic{{Topic: "grows", Partitions: asked}}
+			got := ask[*kmsg.OffsetFetchResponse](home, fetch).Topics[0].Partitions[0]
+			if got.Offset != want {
+				t.Errorf("group %s: %+v, want offset %d", group, got, want)
+			}
+		}
+		c.net.HealAll()
 	}
 }
