@@ -255,6 +255,7 @@ var edges = map[string]map[string]string{
 	},
 	"core/group": {
 		"core/internal/statelimit": "admits members and offsets",
+		"core/internal/tagged":     "our tagged field of an offset",
 		"core/buggify":             "thresholds",
 		"core/streams":             "topics and tasks of streams groups",
 		"core/event":               "names of partitions",

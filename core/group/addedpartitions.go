@@ -2,6 +2,7 @@ package group
 
 import (
 	"cmp"
+	"math"
 
 	"github.com/lockstep/lockstep/core/coordinator"
 	"github.com/lockstep/lockstep/core/event"
@@ -11,12 +12,12 @@ import (
 
 // A consumer starts at the end of a partition for which its group has no offset, unless it sets
 // auto.offset.reset. In a partition that is added to its topic, it would skip the records that were
-// written before its next rebalance. With Config.StartsAddedPartitions the group starts at offset 0.
+// written before its next rebalance. With Config.StartsAddedPartitions the group starts at 0.
 //
 // Each offset's record says how many partitions of the topic the group knows. A partition beyond
-// them was added while the group read the topic, whichever coordinator was running then. OffsetFetch
-// returns 0 for it at once. The coordinator also commits that 0, so that it counts for the lag, and
-// stays after a move to a broker that does not know this rule. Only that commit raises the number.
+// them was added while the group read the topic, whichever coordinator was running then.
+// OffsetFetch returns 0 for it at once. The coordinator also commits that 0, so that it counts for
+// the lag, and stays with a broker that lacks this rule. Only that commit raises the number.
 
 // knownPartitions returns how many partitions of a topic the group knows; 0 if no offset says so.
 func (g *Group) knownPartitions(t *metadata.Topic) (known int32) {
@@ -73,17 +74,24 @@ func (b *commit) knownPartitionsAt(at offsetKey) int32 {
 	return b.known
 }
 
-// firstAdded returns the lowest partition of a topic that starts at offset 0 if it has no offset.
-// That may be a partition that the client knows of before this broker does.
-func (m *machine) firstAdded(g *Group, topic string) (first int32, ok bool) {
-	if t := m.trackedTopic(topic); t != nil {
-		first = g.knownPartitions(t)
+// addedPartitions returns the range of a topic's partitions that start at offset 0 if they have no
+// offset. A member may have been assigned a partition that this broker does not know yet.
+func (m *machine) addedPartitions(g *Group, topic string) (first, end int32) {
+	t := m.trackedTopic(topic)
+	if t == nil {
+		return 0, 0
 	}
-	return first, first > 0
+	switch first = g.knownPartitions(t); {
+	case first == 0:
+		return 0, 0
+	case g.reads(topic):
+		return first, math.MaxInt32
+	}
+	return first, int32(len(t.Partitions))
 }
 
 // beginReading stores the number of partitions for a group that fetches the offsets of a topic and
-// has none. Some consumers commit only after their first record, which may be in an added partition.
+// has none. Some consumers commit only after a first record, which may be in an added partition.
 func (m *machine) beginReading(group, topic string) {
 	g, t := m.groups[group], m.trackedTopic(topic)
 	if g == nil || t == nil || len(t.Partitions) == 0 || g.offsetIn(t, 0) != nil ||
@@ -171,7 +179,9 @@ func (m *machine) knownTopics(g *Group, grown map[string]int32) map[string]int32
 // a number to the offsets that Apache Kafka or an older release has stored.
 //
 // It leaves a partition alone for which a transaction is under way: a later record would win.
-func (m *machine) startRecords(g *Group, t *metadata.Topic, first int32) (all []coordinator.Record) {
+func (m *machine) startRecords(
+	g *Group, t *metadata.Topic, first int32,
+) (all []coordinator.Record) {
 	known, count := first, int32(len(t.Partitions))
 	for ; known < count; known++ {
 		at := offsetKey{t.Name, known}

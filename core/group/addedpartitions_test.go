@@ -87,7 +87,7 @@ func TestAddedPartitionsStartAtZeroInEachProtocol(t *testing.T) {
 				w.reload()
 				join(w)
 				if isDown {
-					w.expectStarts("t", -1, -1)
+					w.expectStarts("t", -1, -1, 0) // the member's metadata may be ahead
 					w.expectStored()
 					w.setTopic("t", 4)
 					w.reload()
@@ -123,7 +123,7 @@ func TestANewGroupHasNoOffsetsOfPartitionsThatWereAddedBeforeIt(t *testing.T) {
 func TestAFetchThatRacesWithAnAddedPartitionGetsZero(t *testing.T) {
 	w := growingWorld(t)
 	w.commitToT("g", 7)
-	w.expectStarts("t", 7, -1, 0) // the client's metadata is ahead
+	w.expectStarts("t", 7, -1, -1)
 
 	w.refuse = kerr.CoordinatorNotAvailable
 	w.grow("t", 3)

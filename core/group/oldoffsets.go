@@ -11,7 +11,7 @@ import (
 // A group whose offset has expired skips records without an error. With Config.KeepsOffsets, an
 // offset therefore outlasts its retention until the node's state fills half of its limit.
 
-// expirySteps is in how many parts the old offsets expire at most. Each costs a count of all offsets.
+// expirySteps is in how many parts the old offsets expire at most. Each walks all offsets.
 const expirySteps = 8
 
 // expireOldOffsets deletes offsets that have outlasted their retention while the node is short of
