@@ -106,7 +106,7 @@ func TestStatusNamesMistakesOfASetup(t *testing.T) {
 	awaitStatus(t, statusArgs(unused), exitFailed, "no broker responds", "is not running")
 	awaitStatus(t, statusArgs("127.0.0.1:port"), exitUsage, "port")
 
-	alone := newCluster(t, 1, "")[0]
+	alone := newCluster(t, 1, "offsets.topic.replication.factor=3\n")[0]
 	awaitStatus(t, statusArgs(alone.addr()), exitFailed, "offsets.topic.replication.factor is 3")
 	seed := alone.addr()
 	alone.terminate()

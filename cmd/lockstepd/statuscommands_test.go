@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// runAdvice runs the commands that the status prints for a kind of problem, and returns their output.
+// runAdvice runs the commands that status prints for a kind of problem, and returns their output.
 func runAdvice(t *testing.T, args []string, kind string) (output string) {
 	t.Helper()
 	_, out := runCommand(t, ".", append(slices.Clone(args), "--json")...)

@@ -48,7 +48,9 @@ func dropSingleCopy(cfg *config.Config, records []metadata.Record) []metadata.Re
 
 // checkDeletions fails if a broker may delete records or offsets that the source kept. node lacks
 // the overrides.
-func (r *restore) checkDeletions(node *nodeConfig, overrides []metadata.Record, now time.Time) error {
+func (r *restore) checkDeletions(
+	node *nodeConfig, overrides []metadata.Record, now time.Time,
+) error {
 	if r.o.AcceptDeletions || !r.o.Config.Broker || r.o.Config.HasKafkaDefaults() {
 		return nil
 	}

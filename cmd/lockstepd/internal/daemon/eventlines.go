@@ -198,7 +198,7 @@ var eventLines = [event.NumKinds]eventLine{
 	event.GroupEmpty:   says(loggerCoordinator, levelInfo, "%s is empty in epoch %d", groupOf, epoch),
 	event.GroupDeleted: says(loggerCoordinator, levelInfo, "deleted %s: %s", groupOf, reasonOf),
 	event.OffsetsExpired: says(loggerCoordinator, levelWarn, "expired %d committed offsets of %s: "+
-		"they were unused for 7 days, and the clients' state fills half of memory.state.max.bytes",
+		"they were unused for seven days, and the clients' state fills half of memory.state.max.bytes",
 		length, groupOf),
 
 	event.TransactionBegan: says(loggerCoordinator, levelDebug,

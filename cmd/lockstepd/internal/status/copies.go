@@ -81,7 +81,7 @@ func (r *Report) allows(key string, value int) bool {
 	return err == nil && chosen <= value || r.choices[config.KeyDefaults] == config.DefaultsKafka
 }
 
-// areReplicasChosen does not count the own min.insync.replicas=1 of two replicas: an upgrade sets it.
+// areReplicasChosen ignores the own min.insync.replicas=1 of two replicas: an upgrade sets it.
 func (r *Report) areReplicasChosen(c copies) bool {
 	if keys, isInternal := internalKeys[c.topic]; isInternal {
 		return r.allows(keys.replicas, c.replicas)

@@ -73,7 +73,8 @@ func TestTheCommandSparesChosenTopicsAndIsNotWrapped(t *testing.T) {
 	chosen.topic, chosen.ownMinISR = "u", true
 	r.partitions, r.connectFlags = append(r.partitions, &chosen), "--bootstrap-server a:1"
 	r.diagnose(90)
-	const want = "lockstepd rebalance --bootstrap-server a:1 --replication-factor 3 --execute --topic=t\n"
+	const want = "lockstepd rebalance --bootstrap-server a:1 --replication-factor 3 --execute " +
+		"--topic=t\n"
 	if text := r.Text(60); !strings.Contains(text, want) {
 		t.Error(text)
 	}
