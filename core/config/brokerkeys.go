@@ -287,7 +287,7 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "offsets.commit.timeout.ms", Type: Int, Default: "5000", Min: 1, Max: math.MaxInt32, Doc: "Time that an offset commit waits for all in-sync replicas of __consumer_offsets."},
 	{Name: "offsets.load.buffer.size", Type: Int, Default: "5242880", Min: 1, Max: math.MaxInt32, Doc: "Bytes that a group coordinator reads at a time while it loads."},
 	{Name: "offsets.retention.check.interval.ms", Type: Long, Default: "600000", Min: 1, Max: anyLong, Doc: "Interval at which the group coordinator deletes expired offsets."},
-	{Name: "offsets.retention.minutes", Type: Int, Default: "10080", Min: 1, Max: math.MaxInt32, Doc: "Retention of committed offsets after their group became empty, or after the commit if no member subscribes to the topic."},
+	{Name: "offsets.retention.minutes", Type: Int, Default: "10080", Min: 1, Max: math.MaxInt32, Doc: "Retention of committed offsets after their group became empty, or after the commit if no member subscribes to the topic. If unset, they expire only while the state of clients is half full."},
 	{Name: "offsets.topic.compression.codec", Type: Int, Default: "0", Max: 4, Doc: "Compression of __consumer_offsets: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd."},
 	{Name: "offsets.topic.num.partitions", Type: Int, Default: "50", Min: 1, Max: math.MaxInt32, Doc: "Number of partitions of __consumer_offsets. Must not change once the topic exists."},
 	{

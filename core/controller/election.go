@@ -42,6 +42,9 @@ type partitionChange struct {
 	isWiped    bool
 	emptiesISR bool // even without eligible leader replicas
 
+	keepsFormer bool // see noteFormerlyEligible
+	passesOver  bool // the winner may lack committed records
+
 	targetELR []int32
 
 	rule func([]rules.Replica) int32 // env.Rules.Elect; nil outside the simulator's labs
@@ -74,6 +77,7 @@ func (b *partitionChange) build() *metadata.PartitionChangeRecord {
 		r.Isr = orEmpty(b.targetISR)
 	}
 	b.noteLastKnownLeader(r)
+	b.noteFormerlyEligible(r)
 	b.reassign(r)
 	if b.recovering != p.Recovering {
 		r.LeaderRecoveryState = recoveryState(b.recovering)

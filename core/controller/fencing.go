@@ -83,7 +83,7 @@ func (c *Controller) changeOf(p *metadata.Partition) *partitionChange {
 		partition: p, targetISR: p.ISR, recovering: p.Recovering, target: assignmentOf(p), dirs: p.Dirs, defaultDir: c.defaultDir,
 		minISR: c.minISR(p.Topic), elrEnabled: c.elrEnabled(), uncleanShutdown: none,
 		byLogs:     !c.cfg.KafkaRecovery,
-		hasNotLed:  c.hasNotLed(p),
+		hasNotLed:  c.hasNotLed(p), keepsFormer: c.cfg.Defaults != nil,
 		acceptable: func(id int32) bool { return c.mayLead(p, id, false) },
 		rule:       c.env.Rules.Elect,
 	}

@@ -40,7 +40,7 @@ type Partition struct {
 	Replicas         []int32 // preferred leader first
 	ISR              []int32
 	ELR              []int32 // eligible leaders beside the ISR (KIP-966)
-	LastKnownELR     []int32 // the last known leader, while there is none
+	LastKnownELR     []int32 // the last leader while there is none, and then formerly eligible replicas
 	Adding, Removing []int32
 	Dirs             [][16]byte // one per replica
 	Leader           int32      // NoLeader if none

@@ -22,9 +22,10 @@ func (c *Cluster) defaultsAilment() string {
 	if o.HasKafkaDefaults() || o.Cluster.IsRebuilt() {
 		return ""
 	}
+	file := c.Controller().config // all nodes have the same values
 	stored, _ := img.ConfigValue(metadata.ResourceBroker, "", keyMinISR)
 	confirmed, _ := img.ConfigValue(metadata.ResourceBroker, "", keyMinISR+".confirmed")
-	if stored == "1" && confirmed == "" && o.Property(keyMinISR) == "" {
+	if stored == "1" && confirmed == "" && !file.IsSet(keyMinISR) {
 		return "the cluster still has the default min.insync.replicas=1"
 	}
 	usable := 0
@@ -40,7 +41,7 @@ func (c *Cluster) defaultsAilment() string {
 		{config.ShareGroupState, "share.coordinator.state.topic.replication.factor"},
 	} {
 		t := img.Topic(internal[0])
-		if t == nil || usable < 3 || len(c.retired) > 0 || o.Property(internal[1]) != "" {
+		if t == nil || usable < 3 || len(c.retired) > 0 || file.IsSet(internal[1]) {
 			continue
 		}
 		for _, p := range t.Partitions {
