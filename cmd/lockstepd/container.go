@@ -34,7 +34,7 @@ Arguments override the environment.
   LOG_FORMAT                json (default) or text
 
 Variables override /mnt/shared/config/server.properties. Without process.roles and listeners the
-node is a single-node cluster on port 9092.
+node is a single-node cluster on port 9092. Its records are in the volume /var/lib/kafka/data.
 `
 
 // runContainer is "lockstepd container".
@@ -149,7 +149,8 @@ func nameCluster(cfg *config.Config, cluster string) error {
 		}
 		m := storage.MetaProperties{Version: 1, ClusterID: cluster, NodeID: cfg.NodeID, DirectoryID: randomUUID(), IsNew: cfg.Broker}
 		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return fmt.Errorf("%w: KAFKA_LOG_DIRS has to name a volume that this user (%d) may write to", err, os.Getuid())
+			return fmt.Errorf("%w: mount a volume there that this user (%d) may write to, or name "+
+				"another directory in KAFKA_LOG_DIRS", err, os.Getuid())
 		}
 		if err := writeMetaProperties(dir, m); err != nil {
 			return err

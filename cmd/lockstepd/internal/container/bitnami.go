@@ -106,9 +106,6 @@ func (l *loader) addBitnamiDefaults() {
 			l.failf("%s_COMMAND: Lockstep runs no commands from variables; set %s", name, name)
 		}
 	}
-	if !l.isSet("log.dir") && exists(l.path(bitnamiVolume)) {
-		l.setDefault("log.dirs", l.path(bitnamiData))
-	}
 	l.setDefault("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512")
 	var unset []string
 	for _, p := range nodeconfig.InternalTopics(1, imageOrigin) {

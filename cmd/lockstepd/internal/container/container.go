@@ -103,11 +103,7 @@ func (l *loader) addDefaults() {
 		l.addBitnamiDefaults()
 	}
 	if !l.isSet("log.dir") {
-		dir := "/tmp/kraft-combined-logs" // as in apache/kafka, whose default file any setting replaces
-		if config.HasSettings(l.props) {
-			dir = "/tmp/kafka-logs"
-		}
-		l.setDefault("log.dirs", dir)
+		l.setDefault("log.dirs", l.defaultLogDir())
 	}
 	if isAlone {
 		l.setDefault("process.roles", "broker,controller")
