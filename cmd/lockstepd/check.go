@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/takeover"
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/trialstart"
 	"github.com/lockstep/lockstep/core/config"
@@ -88,6 +89,12 @@ func foresee(o *options) (*forecast, int) {
 	}
 	f.describe(cfg)
 	f.LogDirs, err = foreseeLogDirs(cfg)
+	if unmounted := daemon.NotesOfFile(o.config).Check(cfg); unmounted != nil {
+		for i := range f.LogDirs {
+			f.LogDirs[i].State = "empty, although the node has run before"
+		}
+		err = unmounted
+	}
 	soon, expired, unreadable := checkCertificates(cfg, time.Now())
 	short, missing := checkMachine(cfg, time.Now())
 	f.Warnings = slices.Concat(f.Warnings, soon, short, checkNames(cfg), checkQuorum(cfg),

@@ -37,6 +37,9 @@ func checkMachine(cfg *config.Config, now time.Time) (warnings []string, err err
 	return append(warnings, checkOpenFiles(platform.OpenFileLimit())...), err
 }
 
+// inMemory is a value of diskInfo.unfit.
+const inMemory = "an in-memory file system: its records are lost when the machine restarts"
+
 // diskInfo describes the disk that a directory is on.
 type diskInfo struct {
 	id                 string

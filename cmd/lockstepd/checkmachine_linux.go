@@ -6,7 +6,7 @@ import "golang.org/x/sys/unix"
 func unfitFileSystem(s *unix.Statfs_t) string {
 	switch int64(s.Type) {
 	case unix.TMPFS_MAGIC, unix.RAMFS_MAGIC:
-		return "an in-memory file system: its records are lost when the machine restarts"
+		return inMemory
 	case unix.NFS_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC:
 		return "a network file system: an fsync may not be durable, and a network outage " +
 			"stalls the broker"

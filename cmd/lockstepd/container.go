@@ -66,7 +66,14 @@ func runContainer(args []string, stdout, stderr io.Writer) int {
 	if code, isOver := followInContainer(&node, variables[standbyVariable], log); isOver {
 		return code
 	}
-	err = prepareDirectories(node, variables["STORAGE_FORMAT_ARGS"], stderr)
+	notes, formatArgs := notesOfContainer(), variables["STORAGE_FORMAT_ARGS"]
+	err = notes.Check(node.Config) // before the directories get an id
+	if err != nil && !slices.Contains(splitArguments(formatArgs), "--join") {
+		log.Fatal(fmt.Errorf("%w. In place of format, create the container again, with "+
+			"STORAGE_FORMAT_ARGS=--join for one start if it is to join its cluster", err))
+		return exitFailed
+	}
+	err = prepareDirectories(node, formatArgs, stderr)
 	if err == nil {
 		err = recoverContainer(node.Config, variables[daemon.RecoverVariable], log)
 	}
@@ -78,8 +85,22 @@ func runContainer(args []string, stdout, stderr io.Writer) int {
 		node, _, err := container.Load(env)
 		return []*config.Config{node.Config}, err
 	}
-	configs := []*config.Config{node.Config}
-	return daemon.Serve(daemon.Service{Configs: configs, Reload: reload, InContainer: true}, log)
+	if d, _ := inspectDisk(node.Config.LogDir); d.unfit == inMemory {
+		notes = nil // the user wants each restart to be empty
+	}
+	return daemon.Serve(daemon.Service{
+		Configs: []*config.Config{node.Config}, Reload: reload, Notes: notes, InContainer: true,
+	}, log)
+}
+
+// notesOfContainer returns a place in the container's own files, unless they are read-only. Those
+// outlast a reboot, after which an engine may restart the container before a disk is mounted.
+func notesOfContainer() daemon.ClusterNotes {
+	const configDir = "/opt/kafka/config"
+	if _, err := inspectDisk(configDir); err != nil {
+		return nil
+	}
+	return daemon.ClusterNotes{filepath.Join(configDir, daemon.NotesDir)}
 }
 
 // containerVariables returns the environment, overridden by the arguments.

@@ -43,6 +43,7 @@ func TestANodeWithoutItsVolumeCostsNoRecord(t *testing.T) {
 	nodes[1].kill()
 
 	mount := hide(t, nodes[1].data())
+	nodes[1].forgetCluster()
 	nodes[1].start()
 	nodes[2].start()
 	nodes[1].awaitLog("has no quorum-state")

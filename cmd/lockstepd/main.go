@@ -60,7 +60,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 		return exitUsage
 	}
 	again := func() ([]*config.Config, error) { return o.configs(func(string) {}) }
-	return daemon.Serve(daemon.Service{Configs: configs, Reload: again}, log)
+	notes := daemon.NotesOfFile(o.config)
+	return daemon.Serve(daemon.Service{Configs: configs, Reload: again, Notes: notes}, log)
 }
 
 // usageError prints an error, a line for each that it joins.

@@ -41,6 +41,7 @@ type node struct {
 	broker *core.Broker
 	dials  *dialcheck.Checker
 	audit  audit.Log
+	notes  ClusterNotes
 	ended  chan<- error // told when the node cannot go on
 	ran    chan struct{}
 
@@ -58,10 +59,16 @@ func loopOptions(cfg *config.Config) wall.Options {
 	return wall.Options{IOPatience: cfg.HangTimeout() * 5 / 2}
 }
 
-func newNode(cfg *config.Config, log *Logger, files *openFiles, memory processMemory, ended chan<- error) (*node, error) {
+func newNode(
+	cfg *config.Config, notes ClusterNotes, log *Logger, files *openFiles, memory processMemory,
+	ended chan<- error,
+) (*node, error) {
 	n := &node{cfg: cfg, log: log, loop: wall.New(clock.New(), loopOptions(cfg)), ended: ended, ran: make(chan struct{})}
-	n.data = strings.Join(cfg.LogDirs, " and ")
+	n.data, n.notes = strings.Join(cfg.LogDirs, " and "), notes
 	if err := RefuseUnfinished(cfg); err != nil {
+		return nil, err
+	}
+	if err := notes.Check(cfg); err != nil {
 		return nil, err
 	}
 	warnings, err := takeover.Check(cfg)
@@ -203,6 +210,7 @@ func (n *node) onStarted(err error) {
 		n.fail(err)
 		return
 	}
+	n.noteCluster()
 	var at []string
 	for _, a := range n.broker.Addrs() {
 		at = append(at, string(a))

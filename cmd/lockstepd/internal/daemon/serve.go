@@ -30,7 +30,8 @@ import (
 type Service struct {
 	Configs     []*config.Config
 	Reload      func() ([]*config.Config, error) // reads their configuration again
-	InContainer bool                             // started as Apache Kafka's image is
+	Notes       ClusterNotes
+	InContainer bool // started as Apache Kafka's image is
 }
 
 // Serve runs the nodes until a signal or a failure ends one of them. It returns the exit code.
@@ -51,7 +52,7 @@ func Serve(s Service, log *Logger) int {
 	memory := limitMemory(s.Configs, log)
 	memory.limitDecompression(s.Configs[0])
 	for _, cfg := range s.Configs {
-		n, err := newNode(cfg, log, files, memory, ended)
+		n, err := newNode(cfg, s.Notes, log, files, memory, ended)
 		if err != nil {
 			log.say(&entry{Level: levelFatal, Logger: loggerServer, Node: &cfg.NodeID, Message: fmt.Sprintf("cannot start: %v", err)})
 			shutDownAll(nodes, log, signals)
