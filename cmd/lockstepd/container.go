@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/container"
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/daemon"
@@ -169,11 +171,12 @@ func nameCluster(cfg *config.Config, cluster string) error {
 			continue
 		}
 		m := storage.MetaProperties{Version: 1, ClusterID: cluster, NodeID: cfg.NodeID, DirectoryID: randomUUID(), IsNew: cfg.Broker}
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return fmt.Errorf("%w: mount a volume there that this user (%d) may write to, or name "+
+		err := writeMetaProperties(dir, m) // it creates the directory
+		if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
+			err = fmt.Errorf("%w: mount a volume there that this user (%d) may write to, or name "+
 				"another directory in KAFKA_LOG_DIRS", err, os.Getuid())
 		}
-		if err := writeMetaProperties(dir, m); err != nil {
+		if err != nil {
 			return err
 		}
 	}

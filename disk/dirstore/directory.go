@@ -28,6 +28,12 @@ type pin struct {
 	info fs.FileInfo
 }
 
+// These modes keep other users from the records, as in a log directory.
+const (
+	dirMode  = 0o750
+	fileMode = 0o640
+)
+
 // createRoot creates a directory and its missing parents, durably.
 func createRoot(path string) error {
 	parent := filepath.Dir(path)
@@ -37,7 +43,7 @@ func createRoot(path string) error {
 	if err := createRoot(parent); err != nil {
 		return err
 	}
-	if err := os.Mkdir(path, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := os.Mkdir(path, dirMode); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return syncAndClose(os.Open(parent))

@@ -42,7 +42,7 @@ func (d *directory) Put(ctx context.Context, key string, body *blocking.Source) 
 }
 
 func writeTemp(ctx context.Context, root *os.Root, name string, body *blocking.Source) error {
-	f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func publish(root *os.Root, temp, key string) (err error) {
 			return err
 		}
 		// MkdirAll reports either of these errors if a Delete removes a directory meanwhile.
-		err := root.MkdirAll(path.Dir(key), 0o755)
+		err := root.MkdirAll(path.Dir(key), dirMode)
 		if err != nil && !errors.Is(err, os.ErrNotExist) && !errors.Is(err, os.ErrExist) {
 			return err
 		}

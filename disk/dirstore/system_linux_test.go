@@ -69,3 +69,15 @@ func TestRegionIsCopiedFromAnotherFileSystem(t *testing.T) {
 		t.Errorf("the copy has %d bytes and differs, %v", len(got), err)
 	}
 }
+
+func TestOtherUsersCannotReadAnObject(t *testing.T) {
+	defer unix.Umask(unix.Umask(0o022))
+	r := newRig(t)
+	r.must(r.put("topic/0/segment"))
+	r.must(filepath.Walk(r.root, func(name string, info os.FileInfo, err error) error {
+		if err == nil && info.Mode().Perm()&0o007 != 0 {
+			t.Errorf("%s has the mode %v", name, info.Mode())
+		}
+		return err
+	}))
+}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -85,7 +84,7 @@ func (r *directory) do(op, name string, call func() error) error {
 func (r *directory) open(name string, flags int) (*os.File, error) {
 	fd := -1
 	err := r.do("open", name, func() (err error) {
-		fd, err = unix.Openat(r.fd(), name, flags|unix.O_CLOEXEC, 0o644)
+		fd, err = unix.Openat(r.fd(), name, flags|unix.O_CLOEXEC, fileMode)
 		return err
 	})
 	if err != nil {
@@ -99,7 +98,7 @@ func (r *directory) mkdir(name string) error {
 	if name == "." {
 		return nil
 	}
-	err := r.do("mkdir", name, func() error { return unix.Mkdirat(r.fd(), name, dirMode(name)) })
+	err := r.do("mkdir", name, func() error { return unix.Mkdirat(r.fd(), name, dirMode) })
 	switch {
 	case errors.Is(err, unix.ENOENT) && path.Dir(name) != ".":
 		if err := r.mkdir(path.Dir(name)); err != nil {
@@ -110,14 +109,6 @@ func (r *directory) mkdir(name string) error {
 		return nil
 	}
 	return err
-}
-
-// dirMode keeps other users out of the metadata log, which has SCRAM credentials and secret configs.
-func dirMode(name string) uint32 {
-	if strings.HasPrefix(name, "__cluster_metadata-") {
-		return 0o750
-	}
-	return 0o755
 }
 
 func (r *directory) isDir(name string) bool {

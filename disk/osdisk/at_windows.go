@@ -52,10 +52,10 @@ func (r *directory) holds(name string, id fileID) bool {
 }
 
 func (r *directory) open(name string, flags int) (*os.File, error) {
-	return r.file.OpenFile(name, flags, 0o644)
+	return r.file.OpenFile(name, flags, fileMode)
 }
 
-func (r *directory) mkdir(name string) error { return r.file.MkdirAll(name, 0o755) }
+func (r *directory) mkdir(name string) error { return r.file.MkdirAll(name, dirMode) }
 
 // has reports whether there is a file of that name; a directory is none.
 func (r *directory) has(name string) (bool, error) {
@@ -71,7 +71,7 @@ func (r *directory) rename(from, to string) error {
 		return err
 	}
 	entries, readErr := r.read(from)
-	if readErr != nil || r.file.Mkdir(to, 0o755) != nil {
+	if readErr != nil || r.file.Mkdir(to, dirMode) != nil {
 		return err
 	}
 	for _, e := range entries {

@@ -72,11 +72,21 @@ func NewShared(root string, p scheduler.Poster, c *Descriptors) (*Disk, error) {
 	return &Disk{root: dir, poster: p, workers: newWorkers(), lock: lock, descriptors: c, names: newNames(), files: 1}, nil
 }
 
+// These modes keep other users from the records and credentials, which ACLs protect on the network.
+const (
+	dirMode  = 0o750
+	fileMode = 0o640
+)
+
 // makeRoot makes a directory and those above it, each durable in the one above: what is synced in a directory
 // that is not would be lost with it. Kafka's LogManager flushes the parent of a directory it makes, too.
 func makeRoot(root string) error {
 	missing := missingAt(root)
-	if err := os.MkdirAll(root, 0o755); err != nil {
+	// The parents hold no records. If root formats for another user, that user must pass them.
+	if err := os.MkdirAll(filepath.Dir(filepath.Clean(root)), 0o755); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(root, dirMode); err != nil {
 		return err
 	}
 	for _, dir := range missing {

@@ -13,7 +13,7 @@ import (
 // lockDir locks the directory for as long as the file it returns is open, against another lockstepd and against
 // Apache Kafka. Both locks are taken: releases of lockstepd that took only flock's may still run.
 func lockDir(root string) (*os.File, error) {
-	f, err := os.OpenFile(filepath.Join(root, lockName), os.O_RDWR|os.O_CREATE, 0o644)
+	f, err := os.OpenFile(filepath.Join(root, lockName), os.O_RDWR|os.O_CREATE, fileMode)
 	if err != nil {
 		return nil, fmt.Errorf("osdisk: %w", err)
 	}

@@ -13,7 +13,7 @@ import (
 // lockDir locks the directory for as long as the file it returns is open. Java's FileLock uses
 // LockFileEx too, so the lock also excludes Apache Kafka.
 func lockDir(root string) (*os.File, error) {
-	f, err := os.OpenFile(filepath.Join(root, lockName), os.O_RDWR|os.O_CREATE, 0o644)
+	f, err := os.OpenFile(filepath.Join(root, lockName), os.O_RDWR|os.O_CREATE, fileMode)
 	if err != nil {
 		return nil, fmt.Errorf("osdisk: %w", err)
 	}

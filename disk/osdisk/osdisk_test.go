@@ -251,19 +251,19 @@ func TestDirectoriesMadeForTheRootAreKnown(t *testing.T) {
 	}
 }
 
-func TestOtherUsersCannotEnterTheMetadataLog(t *testing.T) {
+func TestOtherUsersCannotEnterALog(t *testing.T) {
 	root, p := t.TempDir(), newTurns()
 	d, err := New(root, p)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer d.Close()
-	d.Mkdir("__cluster_metadata-0/before-recovery", func(failure error) { err = failure })
+	d.Mkdir("orders-0/truncated", func(failure error) { err = failure })
 	p.run(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	info, err := os.Stat(filepath.Join(root, "__cluster_metadata-0"))
+	info, err := os.Stat(filepath.Join(root, "orders-0"))
 	if err != nil || info.Mode().Perm()&0o007 != 0 {
 		t.Errorf("%v, %v", info, err)
 	}

@@ -25,21 +25,22 @@ const (
 // the directory.
 type Dir struct {
 	path  string
-	mode  fs.FileMode // of the directory itself, if Mkdir creates it
-	owner *owner      // gets the files in Protect; nil: this process keeps them
+	owner *owner // gets the files in Protect; nil: this process keeps them
+
+	mode, parentMode fs.FileMode // of the directory and those above it, if Mkdir creates them
 
 	mu   sync.Mutex
 	root *os.Root // nil until the first use
 }
 
 // BackupDir returns the directory of a backup. It need not exist yet.
-func BackupDir(path string) *Dir { return &Dir{path: path, mode: dirMode} }
+func BackupDir(path string) *Dir { return &Dir{path: path, mode: dirMode, parentMode: dirMode} }
 
 // LogDir returns a log directory to restore into. It need not exist yet. Files that root writes
 // there will belong to the directory's owner, because the node runs as that user.
 func LogDir(path string) (*Dir, error) {
 	o, err := ownerOf(path)
-	d := &Dir{path: path, mode: 0o755}
+	d := &Dir{path: path, mode: 0o750, parentMode: 0o755} // the owner must pass what root creates
 	if os.Getuid() == 0 && o.uid != 0 {
 		d.owner = &o
 	}
@@ -97,17 +98,17 @@ func (d *Dir) List(name string) (names []string, err error) {
 // Mkdir implements seam.Dir.
 func (d *Dir) Mkdir(name string) error {
 	if name == "." {
-		return mkdirDurably(filepath.Clean(d.path), d.mode)
+		return mkdirDurably(filepath.Clean(d.path), d.mode, d.parentMode)
 	}
 	return d.in(func(root *os.Root) error { return root.MkdirAll(name, dirMode) })
 }
 
 // mkdirDurably creates a directory and its parents, and syncs each in its parent.
-func mkdirDurably(path string, mode fs.FileMode) error {
+func mkdirDurably(path string, mode, parentMode fs.FileMode) error {
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := mkdirDurably(filepath.Dir(path), mode); err != nil {
+	if err := mkdirDurably(filepath.Dir(path), parentMode, parentMode); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(path, mode); err != nil {

@@ -132,6 +132,8 @@ func (n *node) openDisks(files *osdisk.Descriptors) (metadata disk.Disk, all []d
 		}
 		if err != nil {
 			d = osdisk.Broken(err, n.loop)
+		} else if err := closeToOthers(dir); err != nil {
+			n.logf(levelWarn, "other users may be able to read the records in %s: %v", dir, err)
 		}
 		n.disks = append(n.disks, d)
 		if dir == n.cfg.LogDir {
