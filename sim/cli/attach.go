@@ -148,7 +148,7 @@ func (p *program) serveAttached(control string, o *serveFlags, f *pflag.FlagSet)
 	if err != nil || o.out == "" {
 		return err
 	}
-	return os.WriteFile(o.out, []byte(last.Recording), 0o644)
+	return writeRecording(o.out, last.Recording)
 }
 
 func readAttachment(lines *json.Decoder) (a attachment, err error) {

@@ -334,7 +334,7 @@ func (p *program) ctlRecord(o *ctlFlags) error {
 	if err := o.ask("GET", "/recording", nil, &text); err != nil {
 		return err
 	}
-	return p.done(o, os.WriteFile(o.args[0], []byte(text), 0o644))
+	return p.done(o, writeRecording(o.args[0], text))
 }
 
 func (p *program) ctlStop(o *ctlFlags) error {

@@ -59,3 +59,11 @@ func checkWritable(names ...string) error {
 	}
 	return nil
 }
+
+// writeRecording writes a file that only this user may read, because it has the clients' records.
+func writeRecording(name, text string) error {
+	if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
+		_ = os.Chmod(name, 0o600) // another user's file keeps the mode that its owner chose
+	}
+	return os.WriteFile(name, []byte(text), 0o600)
+}

@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/lockstep/lockstep/internal/base/textfile"
@@ -82,7 +81,7 @@ func (p *program) rebuild(args []string) int {
 		return exitInterrupted
 	}
 	if err == nil && o.out != "" {
-		err = os.WriteFile(o.out, []byte(recording.String()), 0o644)
+		err = writeRecording(o.out, recording.String())
 	}
 	if err != nil {
 		return p.failed(err)

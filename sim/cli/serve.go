@@ -214,7 +214,7 @@ func (p *program) endServing(c *serve.Server, control *http.Server, out string) 
 	recording, err := c.Stop()
 	shutDown(control)
 	if err == nil && out != "" {
-		err = os.WriteFile(out, []byte(recording.String()), 0o644)
+		err = writeRecording(out, recording.String())
 	}
 	if err != nil {
 		return p.failed(err)

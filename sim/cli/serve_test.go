@@ -162,6 +162,24 @@ func TestInterruptedServeEndsWithItsRecording(t *testing.T) {
 	}
 }
 
+func TestOnlyItsUserCanReadARecording(t *testing.T) {
+	atEnd, replaced := filepath.Join(t.TempDir(), "end.txt"), filepath.Join(t.TempDir(), "old.txt")
+	if err := os.WriteFile(replaced, nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	s := startServing(t, "--brokers", "1", "--record", atEnd, "--time", "manual")
+	s.ctl("record", replaced)
+	s.stop()
+	s.end()
+	for _, file := range []string{atEnd, replaced} {
+		if info, err := os.Stat(file); err != nil {
+			t.Error(err)
+		} else if info.Mode().Perm() != 0o600 {
+			t.Errorf("%s has the mode %v", file, info.Mode())
+		}
+	}
+}
+
 // A test that is killed cannot end its cluster.
 func TestAttachedClusterEndsWithItsInput(t *testing.T) {
 	in, parent := io.Pipe()
