@@ -10,7 +10,6 @@ import (
 	"github.com/lockstep/lockstep/cmd/lockstepd/internal/javaopts"
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/internal/base/textfile"
-	"github.com/lockstep/lockstep/internal/kafka/nodeconfig"
 )
 
 const (
@@ -107,16 +106,6 @@ func (l *loader) addBitnamiDefaults() {
 		}
 	}
 	l.setDefault("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512")
-	var unset []string
-	for _, p := range nodeconfig.InternalTopics(1, imageOrigin) {
-		if !l.isSet(p.Key) && strings.HasSuffix(p.Key, ".replication.factor") {
-			unset = append(unset, p.Key)
-		}
-		l.setDefault(p.Key, p.Value)
-	}
-	if len(unset) > 0 && strings.Contains(l.value("controller.quorum.voters"), ",") {
-		l.warnf("internal topics get one replica, as in bitnami/kafka; set %s", strings.Join(unset, ", "))
-	}
 }
 
 // javaProperties names the JAAS file that bitnami's image finds without an option.

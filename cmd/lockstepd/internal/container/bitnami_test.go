@@ -36,9 +36,9 @@ KAFKA_CERTIFICATE_PASSWORD=s3cret
 func TestBitnamisDefaultsApplyOnlyToItsContainers(t *testing.T) {
 	const volume = "/bitnami/kafka/file=\n"
 	expectKeys(t, bitnami+volume+"KAFKA_MAX_MESSAGE_BYTES=7", "node.id=0", "message.max.bytes=7",
-		"log.dirs=ROOT/bitnami/kafka/data", "share.coordinator.state.topic.min.isr=1")
+		"log.dirs=ROOT/bitnami/kafka/data")
 	expectKeys(t, apache+volume+"KAFKA_CFG_PROCESS_ROLES=broker", "log.dirs=ROOT/tmp/kafka-logs",
-		"process.roles=broker,controller", "offsets.topic.replication.factor=3")
+		"process.roles=broker,controller")
 	for _, dir := range []string{bitnamiMounted, bitnamiConfig} {
 		expectKeys(t, dir+"/server.properties=num.partitions=9", "num.partitions=9")
 	}

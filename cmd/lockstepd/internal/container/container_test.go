@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -83,7 +84,7 @@ func expectError(t *testing.T, variables, want string) {
 
 func TestVariablesAreKeys(t *testing.T) {
 	expectKeys(t, apache+"KAFKA_NUM_PARTITIONS=3\nKAFKA_CFG_NUM_PARTITIONS=4\nKAFKA_CFG_LOG_RETENTION_MS=5",
-		"num.partitions=3", "log.retention.ms=5", "log.dirs=ROOT/tmp/kafka-logs", "offsets.topic.replication.factor=3")
+		"num.partitions=3", "log.retention.ms=5", "log.dirs=ROOT/tmp/kafka-logs")
 	expectKeys(t, apache+mountedFile+"=num.partitions=2<LF>broker.rack=a\nKAFKA_BROKER_RACK=b",
 		"num.partitions=2", "broker.rack=b")
 	expectKeys(t, apache+"KAFKA_LISTENERS=\nKAFKA_ADVERTISED_LISTENERS=PLAINTEXT://n1:1,CONTROLLER://[::1]:2",
@@ -107,6 +108,18 @@ func TestNodeWithoutRolesAndListenersIsASingleNode(t *testing.T) {
 	expectKeys(t, "", append(keys, "log.dirs=ROOT/tmp/kraft-combined-logs")...)
 	expectKeys(t, "KAFKA_NODE_ID=7\nKAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:19092",
 		append(keys, "log.dirs=ROOT/tmp/kafka-logs", "controller.quorum.voters=7@localhost:9093")...)
+}
+
+func TestImageSetsNoKeyThatWeakensTheDefaults(t *testing.T) {
+	for _, variables := range []string{apache, bitnami} {
+		cfg := expectKeys(t, variables).Config
+		weakens := regexp.MustCompile(`replication\.factor|min\.(isr|insync)|flush|^http\.listeners`)
+		for _, k := range config.BrokerKeys {
+			if weakens.MatchString(k.Name) && cfg.IsSet(k.Name) {
+				t.Errorf("%s: the image sets %s", variables, k.Name)
+			}
+		}
+	}
 }
 
 func TestHarmlessVariablesAreWarnings(t *testing.T) {
