@@ -57,10 +57,7 @@ func (layers helmLayers) nodes(label string) []Source {
 
 // properties returns the settings of all nodes. A later one overrides an earlier one.
 func (layers helmLayers) properties() []config.Property {
-	props := []config.Property{
-		{Key: "default.replication.factor", Value: "3", Origin: lockstepDefault},
-		{Key: "min.insync.replicas", Value: "2", Origin: lockstepDefault},
-	}
+	props := layers.replication()
 	for _, f := range layers {
 		for _, e := range f.helmEntries(f.unlessNull("config", f.helmAt("config"))) {
 			if n := f.unlessNull("a key of config", helmScalar(e.value)); n.Kind == yaml.ScalarNode {
@@ -74,6 +71,22 @@ func (layers helmLayers) properties() []config.Property {
 		props = append(props, f.property(config.KeyTieredStorage, "true", bucket))
 	}
 	return props
+}
+
+// replication returns the keys that the chart derives from the number of brokers.
+func (layers helmLayers) replication() []config.Property {
+	const offsets = "offsets.topic.replication.factor"
+	_, separate := layers.find("controllers.separate")
+	switch _, count := layers.find("brokers.count"); {
+	case count.Value == "2", count.Value == "1" && separate.Value == "true":
+		return []config.Property{{Key: offsets, Value: count.Value, Origin: lockstepDefault}}
+	case count.Value == "1":
+		return nil
+	}
+	return []config.Property{
+		{Key: "default.replication.factor", Value: "3", Origin: lockstepDefault},
+		{Key: "min.insync.replicas", Value: "2", Origin: lockstepDefault},
+	}
 }
 
 // isTrue reads a boolean whose default is false.

@@ -29,8 +29,9 @@ var lockstepSchema = map[string]string{
 	"podSecurityContext": anyKey,
 
 	"clusterId": "", "disruptionBudget": "", "enabled": "", "extraEnv": "", "extraVolumeMounts": "",
-	"extraVolumes": "", "fullnameOverride": "", "maintenance": "", "openShift": "",
-	"priorityClassName": "", "safeRestartTimeoutSeconds": "", "serviceAccountName": "",
+	"extraVolumes": "", "fullnameOverride": "", "maintenance": "", "onePodPerMachine": "",
+	"openShift": "", "priorityClassName": "", "safeRestartTimeoutSeconds": "",
+	"serviceAccountName": "",
 }
 
 const (
