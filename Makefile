@@ -276,7 +276,7 @@ tiered-test: ## the S3 store, and three nodes through kill -9 and an outage, on 
 	GO=$(GO) scripts/tiered-test
 
 .PHONY: disk-test
-disk-test: ## the disk's conformance test, and real nodes, on ext4 and XFS with bad sectors and failed fsyncs; needs root
+disk-test: ## the disk's conformance test, and real nodes, on ext4 and XFS with bad sectors, failed fsyncs and power cuts; needs root
 	GO=$(GO) scripts/disk-test
 
 .PHONY: image

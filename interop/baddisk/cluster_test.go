@@ -45,29 +45,35 @@ broker.heartbeat.interval.ms=500`
 
 func newCluster(t *testing.T, fileSystem string, nodes int, settings ...string) *cluster {
 	c := &cluster{T: t, device: baddevice.New(t, fileSystem), acked: map[int64][]byte{}}
-	binary, err := lockstepd()
-	c.check(err)
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-	t.Cleanup(cancel)
-	broker := harness.Lockstepd{Binary: binary}
-	members, err := harness.NewCluster(ctx, t.TempDir(), broker, nodes, nodes)
-	c.check(err)
-	c.ctx, c.nodes = ctx, members.Nodes
-	t.Cleanup(func() {
-		if members.Close(); t.Failed() && c.nodes[0].Process != nil {
-			t.Logf("node 1:\n%s", c.nodes[0].Log())
-		}
-	})
+	members := c.prepare(nodes)
 	members.Settings = append([]string{properties}, settings...)
 	c.nodes[0].DataDir = c.device.Path + "/data"
 	for _, n := range c.nodes {
 		n.Settings, n.Spawn = []string{"metadata.log.dir=" + n.Dir + "/metadata"}, spawn
 	}
-	c.check(members.Start(ctx))
+	c.check(members.Start(c.ctx))
 	c.client = c.newClient(kgo.DefaultProduceTopic(topic), kgo.DisableIdempotentWrite(),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0))
 	c.createTopic()
 	return c
+}
+
+// prepare makes the nodes, which end with the test, and starts none.
+func (c *cluster) prepare(nodes int) *harness.Cluster {
+	binary, err := lockstepd()
+	c.check(err)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
+	c.Cleanup(cancel)
+	broker := harness.Lockstepd{Binary: binary}
+	members, err := harness.NewCluster(ctx, c.TempDir(), broker, nodes, nodes)
+	c.check(err)
+	c.ctx, c.nodes = ctx, members.Nodes
+	c.Cleanup(func() {
+		if members.Close(); c.Failed() && c.nodes[0].Process != nil {
+			c.Logf("node 1:\n%s", c.nodes[0].Log())
+		}
+	})
+	return members
 }
 
 func (c *cluster) check(err error) {

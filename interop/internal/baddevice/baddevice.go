@@ -8,6 +8,7 @@ package baddevice
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -77,6 +78,25 @@ func (d *Device) mount() {
 // Remount empties the page cache as a reboot does, but writes the dirty pages first.
 func (d *Device) Remount() {
 	d.run("umount", d.Path)
+	d.mount()
+}
+
+// CutPower drops each write that the device was not told to flush, and fails all later ones. So the
+// page cache is lost too.
+func (d *Device) CutPower() { d.set(fault{IsOff: true}) }
+
+// RestorePower mounts the file system as after a reboot. No process may have a file open.
+func (d *Device) RestorePower() {
+	loop := d.run("findmnt", "-no", "SOURCE", d.Path)
+	d.run("umount", d.Path)
+	// A loop device that outlived its mount could still write, and mount would use it again.
+	d.check(harness.Poll(d.t.Context(), loop+" to be free", func() error {
+		if users := d.run("losetup", "--associated", d.dir+"/fuse/device"); users != "" {
+			return errors.New(users)
+		}
+		return nil
+	}))
+	d.set(fault{})
 	d.mount()
 }
 

@@ -20,6 +20,7 @@ type fault struct {
 	Sector int64 // the position of a sector whose reads fail with Errno until it is written
 	Errno  syscall.Errno
 	Lost   []byte // writes that contain these bytes fail
+	IsOff  bool   // the device has no power: writes and flushes fail
 }
 
 // server is the file behind the loop device. The kernel passes its errors to the block layer.
@@ -28,6 +29,12 @@ type server struct {
 	image *os.File
 	mutex sync.Mutex
 	fault fault
+	undo  []overwritten // since the last flush, as long as a disk's cache would hold the writes
+}
+
+type overwritten struct {
+	pos     int64
+	content []byte
 }
 
 // ServeIfAsked must be the first call of TestMain. New starts the test's program again as the
@@ -65,12 +72,26 @@ func (s *server) Open(context.Context, uint32) (fs.FileHandle, uint32, syscall.E
 	return nil, fuse.FOPEN_DIRECT_IO, 0
 }
 
-func (s *server) Fsync(context.Context, fs.FileHandle, uint32) syscall.Errno { return 0 }
+// Fsync is the loop device's flush.
+func (s *server) Fsync(context.Context, fs.FileHandle, uint32) syscall.Errno {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.fault.IsOff {
+		return syscall.EIO
+	}
+	s.undo = nil
+	return 0
+}
 
 func (s *server) Setxattr(_ context.Context, _ string, value []byte, _ uint32) syscall.Errno {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	return fs.ToErrno(json.Unmarshal(value, &s.fault))
+	err := json.Unmarshal(value, &s.fault)
+	for ; err == nil && s.fault.IsOff && len(s.undo) > 0; s.undo = s.undo[:len(s.undo)-1] {
+		last := s.undo[len(s.undo)-1]
+		_, err = s.image.WriteAt(last.content, last.pos)
+	}
+	return fs.ToErrno(err)
 }
 
 func (s *server) Read(
@@ -90,9 +111,14 @@ func (s *server) Write(
 ) (uint32, syscall.Errno) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if s.fault.Lost != nil && bytes.Contains(p, s.fault.Lost) {
+	if s.fault.IsOff || s.fault.Lost != nil && bytes.Contains(p, s.fault.Lost) {
 		return 0, syscall.EIO
 	}
+	old := overwritten{pos, make([]byte, len(p))}
+	if _, err := s.image.ReadAt(old.content, pos); err != nil {
+		return 0, fs.ToErrno(err)
+	}
+	s.undo = append(s.undo, old)
 	if s.fault.isWithin(pos, p) {
 		s.fault.Errno = 0 // a disk replaces a bad sector that is written
 	}
