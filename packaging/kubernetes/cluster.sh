@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# The cluster of packaging/kubernetes/test: Kubernetes' own control plane, six machines in three
+# The cluster of packaging/kubernetes/test: Kubernetes' own control plane, eight machines in three
 # zones that exist only as objects, and ./kubelet. The working directory is $work.
 
 start_network() {
@@ -58,7 +58,7 @@ END
 
 start_machines() {
 	local machine
-	for machine in a1 a2 a3 a4 b1 c1; do
+	for machine in a1 a2 a3 a4 b1 b2 c1 c2; do
 		kubectl create -f - >/dev/null <<END
 apiVersion: v1
 kind: Node

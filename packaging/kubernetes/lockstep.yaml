@@ -10,9 +10,33 @@
 # brokers only. Clients in the cluster connect to lockstep:9092. Before the first start, and never
 # after it, change CLUSTER_ID; lockstepd random-uuid makes one.
 #
+# Each pod needs a machine of its own. The NetworkPolicy admits only the pods of this namespace.
+#
 # Keep replicas at 3 or more. After raising it, run "lockstep-admin rebalance --execute" in a pod.
 # Before lowering it, run "lockstep-admin decommission ID... --execute" for the highest ordinals.
 # Nothing checks that you did.
+---
+# Kubernetes always admits the probes, which come from the pod's machine.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: "lockstep"
+  labels: {app.kubernetes.io/name: "lockstep"}
+spec:
+  podSelector:
+    matchExpressions: [{key: app.kubernetes.io/name, operator: In, values: ["lockstep"]}]
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchExpressions:
+              - {key: app.kubernetes.io/name, operator: In, values: ["lockstep"]}
+    - from:
+        - podSelector: {}
+      ports: [{port: 9092}]
+    - from:
+        - podSelector: {}
+      ports: [{port: 9094}]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -187,6 +211,13 @@ spec:
           type: RuntimeDefault
       # A node waits until it is safe to stop, and then hands over its leaders.
       terminationGracePeriodSeconds: 300
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+          - labelSelector:
+              matchLabels:
+                app.kubernetes.io/name: lockstep
+            topologyKey: kubernetes.io/hostname
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname

@@ -33,7 +33,8 @@ test_released() {
 # identities CHART VALUES prints the fields that an upgrade must not change.
 identities() {
 	helm template aged "$1" --kube-version 1.35.0 --values "$2" --set $repository_value |
-		kubectl create --dry-run=client -o json -f - | jq -c '[.kind, .metadata.name,
+		kubectl create --dry-run=client -o json -f - | jq -c 'select(.kind != "NetworkPolicy") |
+			[.kind, .metadata.name,
 			(.spec | .selector, .serviceName, .podManagementPolicy, .volumeClaimTemplates,
 				(.template.spec.containers[0].env[]? | select(.name == "CLUSTER_ID")))]'
 }

@@ -56,9 +56,12 @@ controllers:
   affinity: {}
 
 # Keys of server.properties for all nodes. They go into a ConfigMap, so pass secrets in extraEnv.
-config:
-  default.replication.factor: 3
-  min.insync.replicas: 2
+# Topics get as many replicas as there are brokers, at most three, and a write needs two of them.
+config: {}
+
+# Each broker needs a machine of its own, and so does each separate controller. With false they may
+# share one, whose disk can then have all replicas of a record.
+onePodPerMachine: true
 
 racks:
   # Spreads the pods evenly over the zones, and makes each broker's zone its broker.rack.
@@ -78,9 +81,9 @@ maintenance: false
 # listener, and outgoing connections are not limited. Each list is the "from" of a NetworkPolicy,
 # except that an empty list admits nothing.
 networkPolicy:
-  enabled: false
+  enabled: true
   clients: [{podSelector: {}}] # port 9092; the default is all pods of this namespace
-  metrics: [{namespaceSelector: {}}] # port 9094; the default is all pods
+  metrics: [{podSelector: {}}] # port 9094, which names topics and groups without authentication
   standbys: [] # of this cluster: port 9092, and 9093 for --credentials
 
 # TLS on all listeners. Set one of secret and certManager.issuer.

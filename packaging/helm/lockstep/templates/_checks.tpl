@@ -39,11 +39,11 @@
   "transaction.state.log.replication.factor" "transaction.state.log.min.isr"
   "share.coordinator.state.topic.replication.factor" "share.coordinator.state.topic.min.isr" }}
 {{- range $factorKey, $isrKey := $factors }}
-{{- $factor := get $.Values.config $factorKey | default 3 | int }}
+{{- $factor := get $.Values.config $factorKey | default (min $brokers 3) | int }}
 {{- $isr := get $.Values.config $isrKey | default 2 | int }}
 {{- if gt $factor $brokers }}
 - config: {{ $factorKey }} is {{ $factor }}, but brokers.count is only {{ $brokers }}.
-{{- else if and (gt $isr 1) (ge $isr $factor) }}
+{{- else if and (gt $brokers 2) (gt $factor 1) (ge $isr $factor) }}
 - config: {{ $isrKey }} is {{ $isr }}, and must be 1 or below {{ $factorKey }} ({{ $factor }}),
   or each restart of a broker stops writes.
 {{- end }}

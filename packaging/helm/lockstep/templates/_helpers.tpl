@@ -111,9 +111,23 @@ rsm.config.key.prefix={{ . }}
 {{- end }}
 {{- end }}
 
+{{/*
+The replicas, as far as the chart knows more than a node. A node expects three brokers, or one if it
+is the only voter. config overrides these keys.
+*/}}
+{{- define "lockstep.replication" -}}
+{{- $brokers := int .Values.brokers.count }}
+{{- if ge $brokers 3 -}}
+{default.replication.factor: 3, min.insync.replicas: 2}
+{{- else if or (eq $brokers 2) .Values.controllers.separate -}}
+{offsets.topic.replication.factor: {{ $brokers }}}
+{{- end }}
+{{- end }}
+
 {{- define "lockstep.properties" -}}
 {{- include "lockstep.ownProperties" . }}
-{{- range $key, $value := .Values.config }}
+{{- $config := include "lockstep.replication" . | fromYaml }}
+{{- range $key, $value := mergeOverwrite $config .Values.config }}
 {{- if kindIs "string" $value }}
 {{ $key }}={{ $value | replace "\\" "\\\\" | replace "\n" "\\n" }}
 {{- else }}

@@ -1,8 +1,8 @@
 {{/*
 The StatefulSet of the brokers or of the separate controllers, with its Service and its budget.
 The selector, the Service's name and the volume claim of a StatefulSet are immutable.
-The pod template must not depend on brokers.count, or growing would restart all pods. That of a
-standby does, and a standby cannot grow.
+From three brokers on, the pod template must not depend on brokers.count, or growing would restart
+all pods. That of a standby does, and a standby cannot grow.
 */}}
 {{- define "lockstep.nodes" -}}
 {{- $values := .root.Values }}
@@ -78,7 +78,9 @@ spec:
       {{- with $values.priorityClassName }}
       priorityClassName: {{ quote . }}
       {{- end }}
-      {{- range $key, $value := pick .pool "affinity" "nodeSelector" "tolerations" }}
+      {{- $placement := pick .pool "nodeSelector" "tolerations" }}
+      {{- $_ := set $placement "affinity" (include "lockstep.affinity" . | fromYaml) }}
+      {{- range $key, $value := $placement }}
       {{- with $value }}
       {{ $key }}: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -192,6 +194,20 @@ spec:
         resources:
           requests:
             storage: {{ .pool.storage.size }}
+{{- end }}
+
+{{/* The affinity of a pool. "helm upgrade --reuse-values" may leave onePodPerMachine unset. */}}
+{{- define "lockstep.affinity" -}}
+{{- $affinity := deepCopy (.pool.affinity | default dict) }}
+{{- if ne (toString .root.Values.onePodPerMachine) "false" }}
+{{- $required := "requiredDuringSchedulingIgnoredDuringExecution" }}
+{{- $apart := $affinity.podAntiAffinity | default dict }}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname"
+  "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" .name)) }}
+{{- $_ := set $apart $required (append (get $apart $required | default list) $term) }}
+{{- $_ = set $affinity "podAntiAffinity" $apart }}
+{{- end }}
+{{- toYaml $affinity }}
 {{- end }}
 
 {{/* The variables of a node. bin/lockstep-start completes them. */}}
