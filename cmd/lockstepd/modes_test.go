@@ -44,7 +44,8 @@ func TestNothingThatANodeCreatesIsOpenToOtherUsers(t *testing.T) {
 	write(t, filepath.Join(source.dir, "other.properties"),
 		"controller.quorum.voters=1@localhost:9093\nlog.dirs=formatted")
 	mustRun(t, source.dir, "format", "-c", "other.properties")
-	container := newProc(t, "container", "container", "KAFKA_NODE_ID=1", "KAFKA_LOG_DIRS=lockstep-data",
+	container := newProc(t, "container", "container", "KAFKA_NODE_ID=1",
+		"KAFKA_LOG_DIRS=lockstep-data",
 		"KAFKA_LISTENERS=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
 	container.runOnce()
 

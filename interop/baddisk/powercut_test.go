@@ -147,10 +147,11 @@ func repeat(ctx context.Context, isWarm func(), step func() error) {
 	}
 }
 
-// newProducer has the client's defaults, acks=all and idempotence, and retries without a delay.
+// newProducer has the client's defaults, acks=all and idempotence, and retries soon.
 func (c *site) newProducer() *kgo.Client {
-	return c.newClient(kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerLinger(0), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))
+	soon := func(int) time.Duration { return 50 * time.Millisecond }
+	return c.newClient(kgo.DefaultProduceTopic(topic), kgo.ProducerLinger(0),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.RetryBackoffFn(soon))
 }
 
 // write produces one record, whose value no other record has.
@@ -183,11 +184,11 @@ func (c *site) commit(ctx context.Context, client *kgo.Client, partition int32) 
 
 // lostRecords reads each partition up to a new last record, which shows that no more will come.
 func (c *site) lostRecords() int {
-	const last = "last"
 	producer, ends := c.newProducer(), map[position]bool{}
 	defer producer.Close()
 	for partition := range int32(partitions) {
-		r, err := producer.ProduceSync(c.ctx, &kgo.Record{Partition: partition, Value: []byte(last)}).First()
+		last := &kgo.Record{Partition: partition, Value: []byte("last")}
+		r, err := producer.ProduceSync(c.ctx, last).First()
 		c.check(err)
 		ends[position{partition, r.Offset}] = true
 	}
