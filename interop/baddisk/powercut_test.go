@@ -27,12 +27,6 @@ const (
 	kafkasRule = "log.flush.interval.messages=9223372036854775807"
 )
 
-// untilDerived has the replication factors that a node does not derive yet, by the cluster's size.
-var untilDerived = map[int][]string{
-	1: {"offsets.topic.replication.factor=1"},
-	3: {"default.replication.factor=3"},
-}
-
 var sites = []struct {
 	name, fileSystem string
 	nodes            int
@@ -91,7 +85,7 @@ func newSite(t *testing.T, fileSystem string, nodes int, settings ...string) *si
 	c := &site{cluster: &cluster{T: t, device: baddevice.New(t, fileSystem)}}
 	c.records = map[position]string{}
 	members := c.prepare(nodes)
-	members.Settings = append(settings, untilDerived[nodes]...)
+	members.Settings = settings
 	for _, n := range c.nodes {
 		n.DataDir = fmt.Sprint(c.device.Path, "/node-", n.ID)
 	}
