@@ -232,7 +232,7 @@ func ofOneNode(overrides []config.Property) (props []config.Property) {
 	if !slices.ContainsFunc(overrides, func(p config.Property) bool { return p.Key == "listeners" }) {
 		props = append(props, config.Property{Key: "http.listeners", Value: fmt.Sprintf("127.0.0.1:%d", firstPort+2), Origin: "one node"})
 	}
-	return append(props, nodeconfig.Development(1, "one node")...)
+	return append(props, nodeconfig.Development("one node")...)
 }
 
 // nodesOwnKeys differ from node to node: --dev N sets them for each, and one value for all cannot be right.
@@ -280,5 +280,5 @@ func devProperties(o *options, i int, voters string) []config.Property {
 	for _, quick := range devTimeouts {
 		set(quick[0], "%s", quick[1])
 	}
-	return append(props, nodeconfig.Development(o.dev, "--dev")...)
+	return append(props, nodeconfig.Development("--dev")...)
 }

@@ -82,8 +82,8 @@ func (c *Controller) changeOf(p *metadata.Partition) *partitionChange {
 	b := &partitionChange{
 		partition: p, targetISR: p.ISR, recovering: p.Recovering, target: assignmentOf(p), dirs: p.Dirs, defaultDir: c.defaultDir,
 		minISR: c.minISR(p.Topic), elrEnabled: c.elrEnabled(), uncleanShutdown: none,
-		byLogs:     !c.cfg.KafkaRecovery,
-		hasNotLed:  c.hasNotLed(p), keepsFormer: c.cfg.Defaults != nil,
+		byLogs:    !c.cfg.KafkaRecovery,
+		hasNotLed: c.hasNotLed(p), keepsFormer: c.cfg.Defaults != nil,
 		acceptable: func(id int32) bool { return c.mayLead(p, id, false) },
 		rule:       c.env.Rules.Elect,
 	}

@@ -121,7 +121,10 @@ func settle(host seam.Host, dirs []seam.Dir, topics []Topic) error {
 			own.Disk = e.Disks[i]
 			logDirs = append(logDirs, storage.NewLogDir(&own, dir.Path(), [16]byte{15: byte(i + 1)}))
 		}
-		cfg := func(event.Partition) storage.LogConfig { return storage.DefaultLogConfig() }
+		// The segments get no write time, so the default retention counts from the node's start.
+		log := storage.DefaultLogConfig()
+		log.HasOwnDefaults = true
+		cfg := func(event.Partition) storage.LogConfig { return log }
 		storage.OpenManager(e, logDirs, cfg, func(logs *storage.Manager, err error) {
 			if err == nil {
 				err = checkLogs(logs, topics)

@@ -111,7 +111,7 @@ func (l *loader) addDefaults() {
 		l.setDefault("controller.quorum.voters", l.value("node.id")+"@localhost:9093")
 		l.setDefault("listeners", "PLAINTEXT://:9092,CONTROLLER://:9093")
 		l.setDefault("advertised.listeners", "PLAINTEXT://localhost:9092")
-		l.props = append(nodeconfig.Development(1, imageOrigin), l.props...)
+		l.props = append(nodeconfig.Development(imageOrigin), l.props...)
 	}
 }
 

@@ -102,7 +102,7 @@ func TestVariablesAreKeys(t *testing.T) {
 
 func TestNodeWithoutRolesAndListenersIsASingleNode(t *testing.T) {
 	keys := []string{"listeners=PLAINTEXT://:9092,CONTROLLER://:9093"}
-	for _, p := range nodeconfig.Development(1, "") {
+	for _, p := range nodeconfig.Development("") {
 		keys = append(keys, p.Key+"="+p.Value)
 	}
 	expectKeys(t, "", append(keys, "log.dirs=ROOT/tmp/kraft-combined-logs")...)
