@@ -185,7 +185,7 @@ func (l *lifecycle) registration() *kmsg.BrokerRegistrationRequest {
 	}
 	req.Features = append(b.supportedFeatures(),
 		kmsg.BrokerRegistrationRequestFeature{Name: controller.PromptRecovery})
-	req.Features = append(req.Features, replicationDefaults(b.cfg).Registered()...)
+	req.Features = append(req.Features, b.replicationDefaults().Registered()...)
 	return req
 }
 

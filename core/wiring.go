@@ -102,7 +102,7 @@ func (b *Broker) controllerConfig() controller.Config {
 		IsList:                   isListConfig,
 		ConfigDefault:            configDefault,
 	}
-	c.Defaults = replicationDefaults(b.cfg)
+	c.Defaults = b.replicationDefaults()
 	c.Tokens.Secret = b.cfg.TokenSecret()
 	c.Tokens.Most, c.Tokens.RenewFor, c.Tokens.Sweep = b.cfg.TokenTimes()
 	for _, v := range b.cfg.Voters {
@@ -115,12 +115,14 @@ func (b *Broker) controllerConfig() controller.Config {
 }
 
 // replicationDefaults is nil for a node with Apache Kafka's defaults.
-func replicationDefaults(c *config.Config) *controller.Defaults {
-	if c.HasKafkaDefaults() {
+func (b *Broker) replicationDefaults() *controller.Defaults {
+	if b.cfg.HasKafkaDefaults() {
 		return nil
 	}
-	d := &controller.Defaults{Voters: c.NumVoters(), IsBroker: c.Broker}
-	c.ReplicationValues(d.Set)
+	// One bootstrap server may stand for several voters, and several for a quorum that will grow.
+	voters := func() int { return max(b.cfg.NumVoters(), len(b.quorum.Voters())) }
+	d := &controller.Defaults{Voters: voters, IsBroker: b.cfg.Broker}
+	b.cfg.ReplicationValues(d.Set)
 	return d
 }
 

@@ -49,9 +49,12 @@ func TestRestoreKeepsTheRecordsOfAnOldBackup(t *testing.T) {
 	t.Parallel()
 	p := single(t, "--set", "log.initial.task.delay.ms=3600000")
 	m := leaveLag(t, []string{p.addr()}, 1)
-	ages := map[string]time.Duration{"week": eightDays, "backfill": 100 * 24 * time.Hour}
+	ages := map[string]time.Duration{
+		"week": eightDays, "backfill": 100 * 24 * time.Hour, "own": eightDays,
+	}
+	configs := map[string]string{"own": " --config retention.ms=604800000"}
 	for name, age := range ages {
-		m.expect("kafka-topics.sh --create --topic "+name, exitOK)
+		m.expect("kafka-topics.sh --create --topic "+name+configs[name], exitOK)
 		r := &kgo.Record{Topic: name, Timestamp: time.Now().Add(-age)}
 		m.must(m.client.ProduceSync(deadline(t), r).FirstErr())
 	}
@@ -68,7 +71,7 @@ func TestRestoreKeepsTheRecordsOfAnOldBackup(t *testing.T) {
 		t.Errorf("with a retention of offsets: exit code %d: %s", code, out)
 	}
 	mustMention(t, mustRun(t, q.dir, "restore", dir), "retention was extended",
-		"retention.ms=1299600000 for "+topic+", week")
+		"retention.ms=1299600000 for own")
 	startAll([]*proc{q})
 	m = newMoving(t, []string{q.addr()})
 	m.expect("kafka-topics.sh --create --topic canary --config retention.ms=1", exitOK)
@@ -83,6 +86,7 @@ func TestRestoreKeepsTheRecordsOfAnOldBackup(t *testing.T) {
 		}
 	}
 	expectConfigs(t, m.seeds, "unused", "retention.ms=604800000")
+	expectConfigs(t, m.seeds, "backfill", "retention.ms=604800000")
 }
 
 // kafkaNode has what a single node of Apache Kafka, or of an older release, has stored.

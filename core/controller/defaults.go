@@ -34,7 +34,8 @@ const (
 
 // Defaults is what the file of a node with Lockstep's defaults says of replication.
 type Defaults struct {
-	Voters   int  // that the file names
+	// Voters returns the number of voters, by the file or by the quorum.
+	Voters   func() int
 	IsBroker bool // process.roles has broker
 
 	values []metadata.SupportedFeature
@@ -134,7 +135,7 @@ func (c *Controller) awaitedBrokers() int {
 	isGrowing := c.env.Loop.Now() < c.growsUntil
 	switch {
 	case isGrowing && d.IsBroker:
-		return max(stated, d.Voters)
+		return max(stated, d.Voters())
 	case stated > 0:
 		return stated
 	case !c.knowsAllFiles():
@@ -142,7 +143,7 @@ func (c *Controller) awaitedBrokers() int {
 	case isGrowing:
 		return fullReplicas
 	}
-	return d.Voters
+	return d.Voters()
 }
 
 // upkeepInterval is how often the controller looks for replication that is below the defaults.

@@ -34,7 +34,7 @@ func defaultsOf(file string) *Defaults {
 func withFile(file string, voters int, isBroker bool) func(*Config) {
 	return func(c *Config) {
 		c.Defaults = defaultsOf(file)
-		c.Defaults.Voters, c.Defaults.IsBroker = voters, isBroker
+		c.Defaults.Voters, c.Defaults.IsBroker = func() int { return voters }, isBroker
 		c.DefaultReplicationFactor = int16(valueAmong(c.Defaults.values, keyDefaultReplicas))
 	}
 }
@@ -178,6 +178,9 @@ func TestStoredMinISRFollowsTheBrokersFiles(t *testing.T) {
 		w.runFor(time.Second)
 		if got := w.minISROf(metadata.ResourceBroker, ""); got != want {
 			t.Errorf("the cluster has min.insync.replicas=%s, want the file's %s", got, want)
+		}
+		if got := w.minISROf(metadata.ResourceTopic, "three"); want == "3" && got != "2" {
+			t.Errorf("a topic of three replicas has its own min.insync.replicas=%q, want 2", got)
 		}
 	}
 }

@@ -79,7 +79,7 @@ func (c *Controller) isMinISRConfirmed() bool {
 
 // raiseMinISR replaces a stored 1 that neither an operator nor a file has chosen. It stops no
 // write: it waits for ISRs that are too small, and a topic that would need all of its several
-// replicas keeps 1 as its own value.
+// replicas gets a lower value of its own.
 func (c *Controller) raiseMinISR() {
 	if c.storedMinISR(metadata.ResourceBroker, "") != 1 || c.isMinISRConfirmed() {
 		return
@@ -95,14 +95,16 @@ func (c *Controller) raiseMinISR() {
 		if c.storedMinISR(metadata.ResourceTopic, t.Name) > 0 {
 			return true
 		}
-		needsAll := false
+		own := value
 		for _, p := range t.Partitions {
 			replicas := len(assignmentOf(p).original())
 			isReady = isReady && len(p.ISR) >= min(value, replicas)
-			needsAll = needsAll || 1 < replicas && replicas <= value
+			if replicas > 1 {
+				own = min(own, replicas-1)
+			}
 		}
-		if needsAll {
-			changes = append(changes, topicMinISR(t.Name, 1))
+		if own < value {
+			changes = append(changes, topicMinISR(t.Name, own))
 		}
 		return isReady
 	})
@@ -111,8 +113,8 @@ func (c *Controller) raiseMinISR() {
 	}
 	note := fmt.Sprintf("raised the cluster's default min.insync.replicas from 1 to %d", value)
 	if len(changes) > 0 {
-		note += fmt.Sprintf("; %d topics keep 1 as their own value, because each write would need "+
-			"all their replicas", len(changes))
+		note += fmt.Sprintf("; %d topics get a lower value of their own, because each write would "+
+			"need all their replicas", len(changes))
 	}
 	changes = append(changes, clusterConfig(keyMinInsyncReplicas, new(strconv.Itoa(value))))
 	c.writeRaised(c.configRecords(changes), note)

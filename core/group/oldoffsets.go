@@ -11,6 +11,10 @@ import (
 // A group whose offset has expired skips records without an error. With Config.KeepsOffsets, an
 // offset therefore outlasts its retention until the node's state fills half of its limit.
 
+// keptPart is the part of that limit which offsets may always fill. Otherwise a burst of producers
+// would delete the few offsets of all idle groups, and gain nothing by it.
+const keptPart = 32
+
 // expirySteps is in how many parts the old offsets expire at most. Each walks all offsets.
 const expirySteps = 8
 
@@ -18,7 +22,10 @@ const expirySteps = 8
 // memory, the oldest first. The first machine of a check interval does that for the whole node.
 func (m *machine) expireOldOffsets() {
 	c, now := m.coordinator, m.log.Loop().Now()
-	isTight := func() bool { return m.gauges.ledger.Room(statelimit.Offsets).IsTight() }
+	isTight := func() bool {
+		room := m.gauges.ledger.Room(statelimit.Offsets)
+		return room.IsTight() && room.OfKind > room.Limit/keptPart
+	}
 	if !c.cfg.KeepsOffsets || !isTight() || now < c.nextExpiry {
 		return
 	}

@@ -17,7 +17,8 @@ func keepingWorld(t *testing.T) *world {
 
 func TestOldOffsetsExpireOnlyForMemoryAndTheOldestFirst(t *testing.T) {
 	w := keepingWorld(t)
-	const limit = 1 << 20
+	w.commitToT("c", 1)
+	limit := keptPart * w.machine.weighOffsets() * 5 / 2 // two offsets may always stay
 	other := w.limitState(limit).Main(statelimit.Producers)
 	fill := func(bytes int64) { other.Watch(func() int64 { return bytes }) }
 	expect := func(want ...string) {
@@ -44,7 +45,7 @@ func TestOldOffsetsExpireOnlyForMemoryAndTheOldestFirst(t *testing.T) {
 	}
 
 	fill(limit)
-	expect("young")
+	expect("b", "young")
 }
 
 func TestAnOffsetWithItsOwnRetentionIsNotKept(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
@@ -27,6 +28,12 @@ func (c *Cluster) defaultsAilment() string {
 	confirmed, _ := img.ConfigValue(metadata.ResourceBroker, "", keyMinISR+".confirmed")
 	if stored == "1" && confirmed == "" && !file.IsSet(keyMinISR) {
 		return "the cluster still has the default min.insync.replicas=1"
+	}
+	for _, t := range o.TopicPointers() {
+		p := img.Partition(event.Partition{Topic: t.Name})
+		if o.IsSafe() && p != nil && p.PartitionEpoch == 0 && len(p.Replicas) < t.RF {
+			return fmt.Sprintf("%s was created with the replicas %v, want %d", p.Key(), p.Replicas, t.RF)
+		}
 	}
 	usable := 0
 	img.Brokers(func(b *metadata.Broker) bool {

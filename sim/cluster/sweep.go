@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/sim/schedule"
@@ -24,6 +26,11 @@ func withSweep(props []config.Property, o *schedule.Options) []config.Property {
 		{"share.coordinator.state.topic.replication.factor", replicas},
 		{"share.coordinator.state.topic.min.isr", "1"},
 	})
+	if o.IsSafe() && !o.HasKafkaDefaults() { // the brokers derive the replication
+		defaults = slices.DeleteFunc(defaults, func(p config.Property) bool {
+			return !strings.HasSuffix(p.Key, ".num.partitions")
+		})
+	}
 	defaults = append(append(defaults, groupProperties(o)...), schedule.TransactionProperties()...)
 	for i := range props {
 		switch p := &props[i]; {

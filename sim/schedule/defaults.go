@@ -56,7 +56,8 @@ func (d *drawing) profile(r *rand.Rand) {
 	switch lot := r.IntN(16); {
 	case v.Safe || lot < 10 && !needsOthers:
 		d.defaults()
-	case lot%3 == 0 && !isKafka || v.Model != "" && !isKafka:
+	case isKafka:
+	case lot%3 == 0 || v.Model != "" || d.Options.Cluster.Metadata > 0 && lot%3 == 1:
 		d.Options.setUnlessGiven(config.KeyDefaults, config.DefaultsLockstep)
 	}
 }

@@ -70,11 +70,11 @@ func PlanAdoption(o AdoptOptions) (*Adoption, error) {
 		return nil, err
 	}
 	r.nodes.absent = o.Absent
-	records, lowered := lowerFeatures(dropSingleCopy(o.Config, records))
+	records, lowered := lowerFeatures(dropSingleCopy(o.Config, m.Topics, records))
 	node := newNodeConfig(o.Config, records)
 	overrides := node.overrides(m.Topics)
 	records = slices.Concat(records, overrides)
-	extended, err := r.extendRetention(newNodeConfig(o.Config, records), o.Now, o.LogDirs)
+	extended, err := r.extendRetention(newNodeConfig(o.Config, records), o.Now, m.Taken, o.LogDirs)
 	if err != nil {
 		return nil, err
 	}

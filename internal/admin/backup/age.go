@@ -19,6 +19,9 @@ import (
 
 // Retention counts from the timestamps of records, so it has run on while they lay in a backup or a
 // stopped standby. A topic therefore gets that time added to its retention.ms.
+//
+// The default retention also counts from a segment's write, which a retention.ms would end. A
+// restore writes the segments again, so only a standby that has been stopped for long needs more.
 
 const (
 	// A copy counts as fresh for a hundredth of a topic's retention, and at least for a minute.
@@ -29,8 +32,8 @@ const (
 )
 
 // extendRetention returns the topic configs that keep the records of an old copy. dirs have its
-// logs, or some of them.
-func (r *restore) extendRetention(node *nodeConfig, now time.Time, dirs []seam.Dir) (
+// logs, or some of them. written is when the node's segments were last written.
+func (r *restore) extendRetention(node *nodeConfig, now, written time.Time, dirs []seam.Dir) (
 	records []metadata.Record, err error,
 ) {
 	age := now.Sub(r.from.Taken).Milliseconds()
@@ -44,6 +47,10 @@ func (r *restore) extendRetention(node *nodeConfig, now time.Time, dirs []seam.D
 		deletes := slices.Contains(config.SplitList(cfg.Value("cleanup.policy")), "delete")
 		hasRecords := slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.Start < p.End })
 		if !deletes || !hasRecords || ms < 0 || age < ms/freshPart {
+			continue
+		}
+		isDefault := cfg.Chain("retention.ms")[0].Source == config.SourceDefault
+		if isDefault && now.Sub(written) < leastLife {
 			continue
 		}
 		oldest, err := oldestSegmentTime(dirs, t)

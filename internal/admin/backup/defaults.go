@@ -23,13 +23,20 @@ const (
 
 // dropSingleCopy removes the values min.insync.replicas=1 that a source has stored by itself, from
 // its defaults or the keys of a single node. The new cluster then takes them from its own files.
-func dropSingleCopy(cfg *config.Config, records []metadata.Record) []metadata.Record {
+// An upgrade has given that value to each topic of two replicas, which now gets a third.
+func dropSingleCopy(
+	cfg *config.Config, topics []Topic, records []metadata.Record,
+) []metadata.Record {
 	if cfg.HasKafkaDefaults() {
 		return records
 	}
 	ownKeys := map[string]string{
 		config.TransactionState: "transaction.state.log.min.isr",
 		config.ShareGroupState:  "share.coordinator.state.topic.min.isr",
+	}
+	hasTwoReplicas := map[string]bool{}
+	for _, t := range topics {
+		hasTwoReplicas[t.Name] = len(t.Partitions) > 0 && len(t.Partitions[0].Replicas) == 2
 	}
 	isConfirmed := newNodeConfig(cfg, records).dynamic.Cluster[confirmedKey] == "true"
 	return slices.DeleteFunc(records, func(r metadata.Record) bool {
@@ -40,7 +47,7 @@ func dropSingleCopy(cfg *config.Config, records []metadata.Record) []metadata.Re
 		if c.ResourceType == metadata.ResourceTopic {
 			key, isInternal := ownKeys[c.ResourceName]
 			value, _ := cfg.Value(key)
-			return isInternal && value != "1"
+			return (isInternal || hasTwoReplicas[c.ResourceName]) && value != "1"
 		}
 		return c.ResourceType == metadata.ResourceBroker && c.ResourceName == "" && !isConfirmed
 	})

@@ -79,14 +79,14 @@ func Restore(o RestoreOptions) (*Manifest, error) {
 	if err := r.plan(); err != nil {
 		return nil, err
 	}
-	records = dropSingleCopy(o.Config, records)
+	records = dropSingleCopy(o.Config, m.Topics, records)
 	node, now := newNodeConfig(o.Config, records), o.Host.Now()
 	overrides := node.overrides(m.Topics)
 	if err := r.checkDeletions(node, overrides, now); err != nil {
 		return nil, err
 	}
 	records = slices.Concat(records, overrides)
-	extended, err := r.extendRetention(newNodeConfig(o.Config, records), now, []seam.Dir{o.Dir})
+	extended, err := r.extendRetention(newNodeConfig(o.Config, records), now, now, []seam.Dir{o.Dir})
 	if err != nil {
 		return nil, err
 	}
