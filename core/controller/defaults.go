@@ -113,11 +113,20 @@ func (c *Controller) placeByDefault(partitions int) ([][]int32, *fault) {
 	}
 	registered := c.img.NumBrokers()
 	if awaited := min(c.awaitedBrokers(), fullReplicas); registered < awaited {
-		return nil, refuse(kerr.InvalidReplicationFactor, fmt.Sprintf("the default replication "+
-			"factor is %d, and %d brokers are registered: start the others, or set %s=%d on "+
-			"the brokers", awaited, registered, keyOffsetsReplicas, max(registered, 1)))
+		return nil, refuse(kerr.InvalidReplicationFactor, c.awaitedMessage(awaited))
 	}
 	return c.placeReplicas(partitions, min(registered, fullReplicas))
+}
+
+func (c *Controller) awaitedMessage(awaited int) string {
+	registered := c.img.NumBrokers()
+	text := fmt.Sprintf("the default replication factor waits for %d brokers, and the cluster has "+
+		"%d", awaited, registered)
+	if c.env.Loop.Now() < c.growsUntil {
+		text += "; a new cluster may stop waiting after broker.session.timeout.ms"
+	}
+	return fmt.Sprintf("%s. If that lasts and no other broker will start, set %s=%d on the brokers",
+		text, keyOffsetsReplicas, max(registered, 1))
 }
 
 // awaitedBrokers is how many brokers must register before a topic gets the default replication

@@ -113,8 +113,8 @@ func (c *Controller) raiseMinISR() {
 	}
 	note := fmt.Sprintf("raised the cluster's default min.insync.replicas from 1 to %d", value)
 	if len(changes) > 0 {
-		note += fmt.Sprintf("; %d topics get a lower value of their own, because each write would "+
-			"need all their replicas", len(changes))
+		note += fmt.Sprintf("; a topic that would need all its replicas for each write gets a "+
+			"lower value of its own (topics: %d)", len(changes))
 	}
 	changes = append(changes, clusterConfig(keyMinInsyncReplicas, new(strconv.Itoa(value))))
 	c.writeRaised(c.configRecords(changes), note)

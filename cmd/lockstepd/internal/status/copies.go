@@ -117,7 +117,8 @@ func (r *Report) checkCopies() {
 	r.reportCopies(all, copies.lacksReplicas, r.areReplicasChosen, func(some []copies) Problem {
 		return Problem{
 			Kind: "topics-few-replicas", Text: "with too few replicas to survive a lost disk",
-			Cause:    "they were created with fewer brokers, an older release or a lower factor",
+			Cause: "they were created with fewer brokers, an older release or a lower factor. " +
+				"The controller mends internal topics by itself once all brokers are upgraded",
 			Commands: r.replicaCommands(some, all),
 		}
 	})
@@ -128,6 +129,25 @@ func (r *Report) checkCopies() {
 			Cause:    "the value is from an older release, from Apache Kafka or from a single node",
 			Commands: r.minISRCommands(some),
 		}
+	})
+	r.notePairs(all)
+}
+
+// notePairs notes the topics that lose no record, but take no writes during a restart.
+func (r *Report) notePairs(all []copies) {
+	pairs := slices.DeleteFunc(slices.Clone(all), func(c copies) bool {
+		return c.replicas != 2 || c.lacksReplicas()
+	})
+	if len(pairs) == 0 {
+		return
+	}
+	topics := namesOf(pairs)
+	r.Notes = append(r.Notes, Problem{
+		Kind: "topics-few-replicas", Severity: Note, Topics: topics, Page: pageReplicas,
+		Text: fmt.Sprintf("%s with two replicas, where acks=all fails while one of them is down: %s",
+			count(len(pairs), "topic"), some(topics, 3)),
+		Cause:    "they were created with two brokers, or with that factor",
+		Commands: r.replicaCommands(pairs, all),
 	})
 }
 

@@ -29,7 +29,7 @@ func TestTooFewCopiesAreAProblemUnlessTheyAreChosen(t *testing.T) {
 		{"t", 1, 1, false, "default.replication.factor=3", "warning " + few},
 		{"t", 1, 1, false, "offsets.topic.replication.factor=1", "warning " + few},
 		{"t", 1, 1, false, "defaults.profile=kafka", "note " + few},
-		{"t", 2, 2, false, "", ""},
+		{"t", 2, 2, false, "", "note " + few},
 		{"t", 2, 1, true, "", "warning " + few},
 		{"t", 2, 1, false, "min.insync.replicas=1", "note " + few},
 		{"t", 3, 0, false, "", ""},
