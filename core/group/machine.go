@@ -193,5 +193,5 @@ func (m *machine) Unloaded() {
 		g.members.unload(kerr.NotCoordinator)
 	}
 	c := m.coordinator
-	c.machines = slices.DeleteFunc(c.machines, func(other *machine) bool { return other == m })
+	c.machines = slices.DeleteFunc(c.machines, func(o coordinator.Machine) bool { return o == m })
 }

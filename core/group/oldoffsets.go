@@ -31,14 +31,17 @@ func (m *machine) expireOldOffsets() {
 	}
 	c.nextExpiry = now.Add(c.cfg.RetentionCheckInterval / 2)
 	var times []int64
-	for _, of := range c.machines {
+	var machines []*machine
+	for _, loaded := range c.machines {
+		of := loaded.(*machine)
+		machines = append(machines, of)
 		for _, g := range of.groups { // order: sorted below
 			of.eachOld(g, func(_ offsetKey, since int64) { times = append(times, since) })
 		}
 	}
 	slices.Sort(times)
 	for part := range slices.Chunk(times, len(times)/expirySteps+1) {
-		for _, of := range slices.Clone(c.machines) {
+		for _, of := range machines {
 			of.expireUpTo(part[len(part)-1])
 		}
 		if !isTight() {

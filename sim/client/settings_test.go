@@ -25,7 +25,8 @@ func TestSeedsDrawEverySetting(t *testing.T) {
 		for _, cfg := range nodeConfigs(t, s) {
 			for i := range config.BrokerKeys {
 				k := &config.BrokerKeys[i]
-				if v, _ := cfg.Value(k.Name); cfg.IsSet(k.Name) && (k.Null || v != k.Default) {
+				v, _ := cfg.Value(k.Name)
+				if cfg.IsSet(k.Name) && (k.Null || v != k.DefaultFor(cfg.HasKafkaDefaults())) {
 					brokers[k.Name] = true
 				}
 			}
