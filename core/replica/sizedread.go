@@ -20,7 +20,7 @@ func (op *delayedFetch) addSized(i int, p *Partition, read storage.ReadRequest) 
 	if !read.ForConsumer || !p.verifiesFetches() {
 		return false
 	}
-	size, isKnown := p.log.RecentBytes(read)
+	size, isKnown := storage.RecentBytes(p.log, read)
 	if size > 0 {
 		read.MaxBytes = size
 		op.bytes += size

@@ -131,7 +131,7 @@ func (l *Log) readRecent(s *Slice, r *ReadRequest) bool {
 }
 
 // RecentBytes is the size of the batches that a read asks for, if memory knows their positions.
-func (l *Log) RecentBytes(r ReadRequest) (size int, isKnown bool) {
+func RecentBytes(l *Log, r ReadRequest) (size int, isKnown bool) {
 	first := l.recent.find(r.Offset)
 	if first < 0 {
 		return 0, false
