@@ -18,8 +18,8 @@ func TestModelGivesTheKeysThatARunLacks(t *testing.T) {
 		"--model lockstepd": {
 			given, Key + "=most-complete", "replica.coordination.enable=true",
 			"log.journal.max.bytes=67108864", "socket.request.pipelining.enable=true",
-			"replica.fetch.pipelining.enable=true", "leader.cut.off.handover.enable=true",
-			"broker.silence.timeout.ms=2000",
+			"replica.fetch.pipelining.enable=true", "defaults.profile=lockstep",
+			"leader.cut.off.handover.enable=true", "broker.silence.timeout.ms=2000",
 		},
 
 		"--model redpanda":                        nil,
