@@ -34,7 +34,8 @@ func corruptFirstSegment(t *testing.T, p *proc, partition, text string) (path st
 }
 
 func threeRecords(t *testing.T, settings ...string) *proc {
-	p, client := monitored(t, settings...)
+	// The journal's replay would repair what the tests corrupt.
+	p, client := monitored(t, append([]string{"log.journal.max.bytes=0"}, settings...)...)
 	createTopic(t, client, 1, 1, "1")
 	for _, v := range []string{"first", "second", "third"} {
 		if err := client.ProduceSync(deadline(t), kgo.StringRecord(v)).FirstErr(); err != nil {

@@ -36,10 +36,14 @@ func TestFullDiskIsNamedAndCostsNothingAcknowledged(t *testing.T) {
 	if code := p.awaitExit(); code != exitFailed {
 		t.Errorf("exit code %d, want %d", code, exitFailed)
 	}
-	for _, says := range []string{"log directory lockstep-data failed: ", topic + "-", "file too large", "stopping: node 1: its log directory failed"} {
+	for _, says := range []string{"log directory lockstep-data failed: ", "file too large", "stopping: node 1: its log directory failed"} {
 		if !strings.Contains(p.logged(), says) {
 			t.Errorf("the log does not say %q", says)
 		}
+	}
+	if said := p.logged(); !strings.Contains(said, "lockstep-data/"+topic+"-") &&
+		!strings.Contains(said, "lockstep-data/lockstep+journal-0/") {
+		t.Error("the log names neither the segment nor the journal")
 	}
 	p.start() // with as much space as anybody wants
 	p.awaitReady()

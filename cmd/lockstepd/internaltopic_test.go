@@ -12,6 +12,7 @@ func TestInternalTopicThatCannotBeCreatedIsLoggedWithItsKey(t *testing.T) {
 	t.Parallel()
 	address := fmt.Sprintf("127.0.0.1:%d", freePorts(t, 1)[0])
 	p := newProc(t, "container", "container", "KAFKA_LOG_DIRS=data",
+		"KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3",
 		"KAFKA_LISTENERS=PLAINTEXT://"+address+",CONTROLLER://127.0.0.1:0")
 	p.start()
 	p.awaitLog("Transitioning from RECOVERY to RUNNING")

@@ -36,7 +36,8 @@ func awaitRetention(t *testing.T, seeds []string) {
 	t.Helper()
 	client := newClient(t, seeds, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	admin := kadm.NewClient(client)
-	if _, err := admin.CreateTopic(deadline(t), int32(len(seeds)), 1, nil, "expires"); err != nil {
+	week := map[string]*string{"retention.ms": new("604800000")} // it counts from the timestamps
+	if _, err := admin.CreateTopic(deadline(t), int32(len(seeds)), 1, week, "expires"); err != nil {
 		t.Fatal(err)
 	}
 	produceOld(t, client, "expires", len(seeds), len(seeds))

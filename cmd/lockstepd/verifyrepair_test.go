@@ -74,7 +74,7 @@ func TestAFlippedBitAndAKillCostOneRecordOnceTheOperatorConfirmsIt(t *testing.T)
 
 func TestVerifyLeavesASegmentToItsJournal(t *testing.T) {
 	t.Parallel()
-	p := threeRecords(t, "log.flush.interval.messages=1")
+	p := threeRecords(t, "log.journal.max.bytes=67108864")
 	client := newClient(t, []string{p.addr()}, kgo.DefaultProduceTopic(topic))
 	for isJournaled := false; !isJournaled; { // the first appends get their own fsyncs
 		if err := client.ProduceSync(deadline(t), kgo.StringRecord("later")).FirstErr(); err != nil {

@@ -109,7 +109,10 @@ func (f *fixture) checkGrowth(a array, fill filling) {
 	if fill == distinct {
 		each = perDistinct
 	}
-	one, usual := send(1), send(n)
+	one := send(1)
+	// A buffer of the simulated disk may double during one request, and is no cost of that request.
+	one.allocated = min(one.allocated, send(1).allocated)
+	usual := send(n)
 	if usual.allocated-one.allocated > int64(10*n)*perDistinct.allocated {
 		f.Errorf("%v, %s: %d elements allocate %d bytes; busiest: site#%d",
 			a, fill, n, usual.allocated, usual.busiest)

@@ -22,6 +22,14 @@ import (
 // knownPartitions returns how many partitions of a topic the group knows; 0 if no offset says so.
 func (g *Group) knownPartitions(t *metadata.Topic) (known int32) {
 	count := int32(len(t.Partitions))
+	if len(g.offsets) < len(t.Partitions) { // one request may name many small groups
+		for at, o := range g.offsets { // order: a maximum
+			if at.topic == t.Name && at.partition < count && o.isOfTopic(t.ID) {
+				known = max(known, o.knownPartitions)
+			}
+		}
+		return known
+	}
 	for i := int32(0); i < count && known < count; i++ {
 		if o := g.offsetIn(t, i); o != nil {
 			known = max(known, o.knownPartitions)

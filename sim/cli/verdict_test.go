@@ -45,7 +45,7 @@ func TestSameQuestionHasTheSameAnswer(t *testing.T) {
 	code, out, stderr := call(append(args, "1")...)
 	_, again, _ := call(append(args, "3")...)
 	var r verdict.Report
-	if err := json.Unmarshal([]byte(out), &r); code != exitOK || err != nil || len(r.Rows) != 4 {
+	if err := json.Unmarshal([]byte(out), &r); code != exitOK || err != nil || len(r.Rows) != 5 {
 		t.Fatalf("exit code %d, %v: %s%s", code, err, out, stderr)
 	}
 	if out != again {

@@ -99,7 +99,8 @@ func (d *drawing) defaults() {
 	}
 	o.Properties = slices.DeleteFunc(o.Properties, func(p string) bool {
 		key, _, _ := strings.Cut(p, "=")
-		return slices.Contains(unsetByDefaults, key) || key == config.KeyCoordination
+		isFlag := key == KeyRecoveryRule && d.variant.Rule != ""
+		return slices.Contains(unsetByDefaults, key) && !isFlag || key == config.KeyCoordination
 	})
 	o.setUnlessGiven(config.KeyDefaults, config.DefaultsLockstep)
 	o.setUnlessGiven(config.KeyCoordination, "true")

@@ -24,7 +24,11 @@ func TestElectionRuleChangesNothingElse(t *testing.T) {
 			if v := s.Variant(); v.Draw(seed).String() != s.String() {
 				t.Errorf("seed %d: the flags%s do not draw the schedule again", seed, v.Flags())
 			}
-			if withoutRule(s) != withoutRule(Draw(seed)) {
+			if rule == "kafka" && Draw(seed).Options.IsSafe() { // that rule is no default
+				if s.Options.IsSafe() {
+					t.Errorf("seed %d: Kafka's rule has the promises of the defaults", seed)
+				}
+			} else if withoutRule(s) != withoutRule(Draw(seed)) {
 				t.Errorf("seed %d: the rule %s changes more than its property", seed, rule)
 			}
 		}
