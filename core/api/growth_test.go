@@ -109,10 +109,7 @@ func (f *fixture) checkGrowth(a array, fill filling) {
 	if fill == distinct {
 		each = perDistinct
 	}
-	one := send(1)
-	// A buffer of the simulated disk may double during one request, and is no cost of that request.
-	one.allocated = min(one.allocated, send(1).allocated)
-	usual := send(n)
+	one, usual := send(1), send(n)
 	if usual.allocated-one.allocated > int64(10*n)*perDistinct.allocated {
 		f.Errorf("%v, %s: %d elements allocate %d bytes; busiest: site#%d",
 			a, fill, n, usual.allocated, usual.busiest)
@@ -120,8 +117,13 @@ func (f *fixture) checkGrowth(a array, fill filling) {
 	}
 	large := send(10 * n)
 	check := func(unit string, of func(usage) int64) {
-		linear := maxGrowth * max(of(usual)-of(one), int64(n))
-		if of(large)-of(one) > min(int64(10*n)*of(each), linear)+of(slack) {
+		fixed := of(one)
+		if fixed > of(usual) {
+			// The first request met other work, such as a buffer of the simulated disk that doubled.
+			fixed = 0
+		}
+		linear := maxGrowth * max(of(usual)-fixed, int64(n))
+		if of(large)-fixed > min(int64(10*n)*of(each), linear)+of(slack) {
 			f.Errorf("%v, %s: %d, %d and %d %s for 1, %d and %d elements; busiest: site#%d",
 				a, fill, of(one), of(usual), of(large), unit, n, 10*n, large.busiest)
 		}
