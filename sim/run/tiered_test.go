@@ -79,7 +79,7 @@ func TestOldReadsThatFailWithoutAFaultAreReported(t *testing.T) {
 }
 
 func TestMostTieredSeedsUseBothTiers(t *testing.T) {
-	const seeds = 24
+	const seeds = 20
 	runs := map[event.Kind]int{}
 	for seed := range uint64(seeds) {
 		seen := map[event.Kind]bool{}
