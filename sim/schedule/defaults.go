@@ -50,7 +50,7 @@ var unsetByDefaults = []string{
 // Apache Kafka's.
 func (d *drawing) profile(r *rand.Rand) {
 	v := &d.variant
-	isKafka := v.Model == config.RuleKafka
+	isKafka := v.Model == config.RuleKafka || v.Model == "" && d.copiesUnsyncedTopic()
 	needsOthers := isKafka || v.Rule == config.RuleKafka || v.Unbounded ||
 		slices.ContainsFunc(d.Faults, func(f Fault) bool { return f.isUnsafe() })
 	switch lot := r.IntN(16); {
@@ -60,6 +60,17 @@ func (d *drawing) profile(r *rand.Rand) {
 	case lot%3 == 0 || v.Model != "" || d.Options.Cluster.Metadata > 0 && lot%3 == 1:
 		d.Options.setUnlessGiven(config.KeyDefaults, config.DefaultsLockstep)
 	}
+}
+
+// copiesUnsyncedTopic reports whether a backup or a standby copies a topic that is meant to lose
+// records with a power loss. lockstepd's defaults would keep them.
+func (d *drawing) copiesUnsyncedTopic() bool {
+	topics := d.Options.Topics
+	if !CopiesCluster(d.Faults) || len(topics) == 0 {
+		return false
+	}
+	last := topics[len(topics)-1]
+	return last.RF == 1 && last.FlushMessages == 0
 }
 
 // defaults changes a drawn schedule so that it has lockstepd's defaults, and may use no waiver of
