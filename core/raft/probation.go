@@ -337,8 +337,24 @@ func (p *probation) mayVoteFor(candidate int32, end SnapshotID, preVote bool) bo
 			return false
 		}
 	}
+	if witnesses >= majority(others) && p.isDispensable() {
+		return false
+	}
 	return !n.committed.isShort(end.EndOffset) && !p.mustJoin(end) && (witnesses >= majority(others) || all >= others)
 }
+
+// isDispensable reports whether a majority of the other static voters can elect a leader. This node
+// then leaves the election to them, because its volume may return with no trace of the vote.
+//
+// Counter-example without it:
+//
+//  1. Voter 1 starts on an empty mount point. Voters 2 and 3 report their logs, and 3 stops.
+//  2. Voter 1 elects 2 in epoch 3, and 2 writes records.
+//  3. Voter 1 gets its volume back, and elects 3 in epoch 3 too.
+//
+// With an even number of voters, two majorities share a second voter, which remembers its vote. An
+// empty mount point is never a dynamic voter, because it lacks that voter's directory id.
+func (p *probation) isDispensable() bool { return p.n.history.version() == 0 && !p.isNeeded() }
 
 // fetchesAs is the id under which this node fetches. A leader ignores the progress of a replica
 // without an id, and there are two reasons to have none. The leader may be deposed, by a vote that

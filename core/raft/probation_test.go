@@ -143,6 +143,27 @@ func TestVoterOnProbationGrantsAPreVoteAfterTheFetchTimeout(t *testing.T) {
 	c.await("successor", func() bool { p := c.leader(); return p != nil && p.m != old })
 }
 
+// The two other voters have reported their logs in an election that they could not finish. A vote
+// from a mount point would leave no trace on the volume.
+func TestVoterOnProbationLeavesAnElectionToThoseThatRemember(t *testing.T) {
+	for seed := range uint64(10) {
+		c := newControllers(t, seed, 3, 3, false)
+		c.awaitCaughtUp()
+		m := c.leader().m
+		a, b := (m.id+1)%3, (m.id+2)%3
+		c.cut[[2]int32{a, b}], c.cut[[2]int32{b, a}] = true, true
+		m.wipe()
+		m.start(3)
+		epochs := len(c.leaders)
+		c.run(time.Minute)
+		if told := m.proc.raft.probation.told; len(told) != 2 || len(c.leaders) != epochs {
+			c.fail("%d new leaders after the reports %v", len(c.leaders)-epochs, told)
+		}
+		c.heal()
+		c.awaitCaughtUp()
+	}
+}
+
 // Two disks of three are gone for good. The voter that has its own leads on, with the votes of the two others.
 func TestLastDiskOfThreeIsElected(t *testing.T) {
 	for seed := range uint64(10) {
