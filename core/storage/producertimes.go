@@ -3,6 +3,7 @@ package storage
 import (
 	"time"
 
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 	"github.com/lockstep/lockstep/core/record"
 	"github.com/lockstep/lockstep/scheduler"
 )
@@ -11,10 +12,10 @@ import (
 // LogConfig.HasOwnDefaults a producer expires only when it has also been silent by the broker's
 // monotonic clock. No file has that time.
 
-// unwatchedSilence is the silence that suffices for a producer whose appends the log has not
-// watched: it has read them from its disk, or fetched them while it caught up. It outlasts a
-// client's retries. With the whole expiration time, daily restarts would keep a producer for ever,
-// and a new replica would keep the producers of the whole retention time.
+// unwatchedSilence is the silence that suffices, while memory is short, for a producer whose appends
+// the log has not watched: it has read them from its disk, or fetched them while it caught up.
+// Otherwise daily restarts would keep a producer for ever, and a new replica would keep the
+// producers of the whole retention time for a day.
 const unwatchedSilence = 15 * time.Minute
 
 // silence measures how long the producers of a log have not written.
@@ -53,10 +54,17 @@ func (s *silence) isLong(p *ProducerState) bool {
 	if !h.isKnown {
 		h.at, h.isKnown = now, true
 	}
-	if !h.isWatched {
+	if !h.isWatched && s.isMemoryShort() {
 		leastMs = min(leastMs, unwatchedSilence.Milliseconds())
 	}
 	return now.Sub(h.at).Milliseconds() >= leastMs
+}
+
+// isMemoryShort reports whether the node's state fills a quarter of its limit. That is well before
+// the node warns, or deletes old offsets.
+func (s *silence) isMemoryShort() bool {
+	room := s.log.env.State.Room(statelimit.Producers)
+	return room.Limit > 0 && room.Used >= room.Limit/4
 }
 
 // keepWatched gives rebuilt producers the times that the log had before the rebuild.

@@ -3,6 +3,8 @@ package storage
 import (
 	"testing"
 	"time"
+
+	"github.com/lockstep/lockstep/core/internal/statelimit"
 )
 
 const day = 24 * time.Hour
@@ -36,7 +38,7 @@ func TestAProducerWithOldTimestampsExpiresByItsSilence(t *testing.T) {
 	}
 	for name, x := range map[string]struct {
 		write func(*scene)
-		stays time.Duration
+		stays time.Duration // while memory is short
 	}{
 		"a leader":   {lead, day},
 		"a follower": {follow, day},
@@ -65,14 +67,22 @@ func TestAProducerWithOldTimestampsExpiresByItsSilence(t *testing.T) {
 			s.loop.SetWallClock(3 * day)
 		}, day},
 	} {
-		n := newNode(t, 1)
-		s := &scene{n, n.open(n.options(ownDefaults()))}
-		x.write(s)
-		if !s.knowsAfter(s.log, 0) || !s.knowsAfter(s.log, x.stays-time.Minute) {
-			t.Errorf("%s: the producer has expired within %v", name, x.stays)
-		}
-		if s.knowsAfter(s.log, 2*time.Minute) {
-			t.Errorf("%s: the producer stays for more than %v", name, x.stays)
+		for _, isMemoryShort := range []bool{false, true} {
+			n := newNode(t, 1)
+			n.env.State = statelimit.NewLedger(n.loop, n, 1<<20)
+			stays := day
+			if isMemoryShort {
+				n.env.State.NewGauge(statelimit.Offsets, func() int64 { return 1 << 18 }).Recount()
+				stays = x.stays
+			}
+			s := &scene{n, n.open(n.options(ownDefaults()))}
+			x.write(s)
+			if !s.knowsAfter(s.log, 0) || !s.knowsAfter(s.log, stays-time.Minute) {
+				t.Errorf("%s: the producer has expired within %v", name, stays)
+			}
+			if s.knowsAfter(s.log, 2*time.Minute) {
+				t.Errorf("%s: the producer stays for more than %v", name, stays)
+			}
 		}
 	}
 }

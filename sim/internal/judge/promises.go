@@ -51,12 +51,13 @@ func Promises() []Promise {
 			ID: "P5", With: "idempotent producer",
 			Holds: "no duplicates and no reordering, per partition and session",
 			Unsafe: "A retry after producer.id.expiration.ms may be appended twice, or follow " +
-				"newer records (`producer-expired`). If its timestamps are older than that, a " +
-				"replica that has just started or caught up waits only 15 minutes for it. " +
-				"A coordinator that lost records may issue " +
+				"newer records (`producer-expired`). A coordinator that lost records may issue " +
 				"an epoch twice (`epoch-forgotten`). With Apache Kafka's rules, a leader may " +
 				"append a retry twice (`batch-repeated`) if the producer's records are deleted " +
 				"(`producer-unknown`).",
+			Limits: "While the state of clients fills a quarter of its limit, a replica that has " +
+				"just started or caught up waits only 15 minutes for the retry of records whose " +
+				"timestamps have expired.",
 		},
 		{
 			ID: "P6", With: "transactions",
