@@ -16,7 +16,7 @@ test.afterEach(() => context?.close());
 async function open(fragment = "") {
   await context?.close();
   context = await browser.newContext({ viewport: { width: 1200, height: 900 }, reducedMotion: "reduce" });
-  context.setDefaultTimeout(120_000); // CI's machines may be busy
+  context.setDefaultTimeout(300_000); // a grade can take 12 s, and ten times as long in CI
   const tab = await context.newPage();
   tab.on("pageerror", (e) => { throw e; });
   await tab.goto(page.href + fragment);
