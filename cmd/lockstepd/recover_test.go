@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -67,6 +68,9 @@ func TestProcedureForALostMajorityOfDynamicVoters(t *testing.T) {
 
 	before := hashFiles(t, survivor.data(), "")
 	segments := hashFiles(t, filepath.Join(survivor.data(), raft.MetadataDir), ".log")
+	maps.DeleteFunc(segments, func(name string, _ [32]byte) bool {
+		return strings.HasPrefix(name, "truncated/") // if the survivor once lost an election
+	})
 	plan := s.recover(survivor, statusUnconfirmed)
 	_, text := runCommand(t, survivor.dir, "recover", "-c", "server.properties")
 	wantText(t, text, "END OFFSET", s.controller(1), "What may be lost", "--confirm "+plan.Confirm)
