@@ -183,7 +183,11 @@ func (t *talk) join(group string) (member string, generation int32) {
 			break
 		}
 	}
-	t.quiet(14, M{"Group": group, "MemberID": member, "Generation": generation, "GroupAssignment": L{M{"MemberID": member, "MemberAssignment": []byte{7}}}})
+	t.quiet(14, M{
+		"Group": group, "MemberID": member, "Generation": generation,
+		"ProtocolType": "consumer", "Protocol": "range", // required from version 5
+		"GroupAssignment": L{M{"MemberID": member, "MemberAssignment": []byte{7}}},
+	})
 	return member, generation
 }
 
