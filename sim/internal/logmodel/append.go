@@ -50,7 +50,7 @@ func (r *Replica) BeginsEpoch(epoch int32) bool {
 
 func (c *Cluster) onAppended(r *Replica, e *event.Event) bool {
 	a, b := r.fit(e), record.Batch(e.Batch)
-	c.On.Appending.call(r, a)
+	call(c.On.Appending, r, a)
 	id := a.Known
 	switch a.Fit {
 	case Misplaced, Unwritten:

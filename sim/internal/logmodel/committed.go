@@ -132,7 +132,7 @@ func (c *Cluster) commit(r *Replica, hw int64, epoch int32) {
 	}
 	if !r.Agree() {
 		if at := committed.OffsetOf(p, r.AgreedCommit); at < hw {
-			c.On.Disagreeing.call(r, at)
+			call(c.On.Disagreeing, r, at)
 		}
 		return
 	}

@@ -294,13 +294,13 @@ func (c *Cluster) onSegmentsReplaced(r *Replica, e *event.Event) {
 			all = append(all, k)
 		}
 	}
-	c.On.Replacing.call(r, Replacement{all, to})
+	call(c.On.Replacing, r, Replacement{all, to})
 	for i := r.FirstAt(from); i < len(r.Slots) && r.At(i).Base < to; i++ {
 		var left *Retained
 		if len(all) > 0 && all[0].Base == r.At(i).Base {
 			left, all = &all[0], all[1:]
 		}
-		c.On.Cleaning.call(r, CleanedSlot{i, left})
+		call(c.On.Cleaning, r, CleanedSlot{i, left})
 		r.Slots[i].take(left)
 	}
 	r.Partition.Cleaned.To = max(r.Partition.Cleaned.To, to)

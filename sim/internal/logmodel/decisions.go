@@ -108,7 +108,7 @@ func (c *Cluster) onDecided(p *Partition, id int32) {
 			delete(c.Decisions.Latest, d.ID)
 			continue
 		}
-		c.On.Deciding.call(p, &d)
+		call(c.On.Deciding, p, &d)
 		c.Decisions.Latest[d.ID] = d
 		switch d.State {
 		case TxnPrepareCommit:

@@ -31,7 +31,7 @@ func (c *Cluster) adoptLeader(r *Replica, epoch int32) {
 		Epoch: epoch, From: has,
 		Lacks: committed.Batches[has:max(has, committed.committedBefore(epoch))],
 	}
-	c.On.Elected.call(r, e)
+	call(c.On.Elected, r, e)
 	if len(e.Lacks) > 0 && epoch >= committed.Valid {
 		c.forgetLacked(r, e)
 		return

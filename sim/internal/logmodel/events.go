@@ -10,14 +10,14 @@ import (
 func (c *Cluster) Observe(o *inspect.Observation) {
 	c.Now, c.Seq = o.T, o.Seq
 	n, e := c.Node(o.Node), o.Event
-	c.On.Event.call(n, e)
+	call(c.On.Event, n, e)
 	if e.Partition.Topic != "" && isOfReplica(e.Kind) {
 		c.observeReplica(n, e)
 		return
 	}
-	c.On.BeforeNode[e.Kind].call(n, e)
+	call(c.On.BeforeNode[e.Kind], n, e)
 	c.applyToNode(n, e)
-	c.On.AfterNode[e.Kind].call(n, e)
+	call(c.On.AfterNode[e.Kind], n, e)
 }
 
 func (c *Cluster) applyToNode(n *Node, e *event.Event) {
@@ -67,9 +67,9 @@ func (c *Cluster) observeReplica(n *Node, e *event.Event) {
 	if e.Kind == event.Recovered && r.Damage() != nil && c.HasTwins(r) {
 		return // the node sets one aside, and then reports the other again
 	}
-	c.On.Before[e.Kind].call(r, e)
+	call(c.On.Before[e.Kind], r, e)
 	if c.applyToReplica(r, e) {
-		c.On.After[e.Kind].call(r, e)
+		call(c.On.After[e.Kind], r, e)
 	}
 }
 

@@ -47,25 +47,23 @@ type Hooks struct {
 	Audit Hook[*Replica, inspect.Replica] // at the end of the run
 }
 
-// Hook is the functions that are called with a subject and a detail.
+// Hook is the functions that are called with a subject and a detail. It has no methods, because the
+// compiler would build them again in each package that can reach Hooks.
 type Hook[S, D any] []func(S, D)
 
-// Add appends a function.
-func (h *Hook[S, D]) Add(f func(S, D)) { *h = append(*h, f) }
+// Signal is a Hook without a detail.
+type Signal[S any] []func(S)
 
-func (h Hook[S, D]) call(subject S, detail D) {
+// Add appends a function to a Hook or a Signal.
+func Add[H ~[]F, F any](hook *H, f F) { *hook = append(*hook, f) }
+
+func call[S, D any](h Hook[S, D], subject S, detail D) {
 	for _, f := range h {
 		f(subject, detail)
 	}
 }
 
-// Signal is a Hook without a detail.
-type Signal[S any] []func(S)
-
-// Add appends a function.
-func (h *Signal[S]) Add(f func(S)) { *h = append(*h, f) }
-
-func (h Signal[S]) call(subject S) {
+func signal[S any](h Signal[S], subject S) {
 	for _, f := range h {
 		f(subject)
 	}

@@ -10,7 +10,7 @@ func (c *Cluster) refreshImage() {
 		return
 	}
 	c.refreshEligibility(img)
-	c.On.ImageCommitted.call(img)
+	signal(c.On.ImageCommitted, img)
 	for _, p := range c.Partitions {
 		if p != c.Metadata {
 			c.refreshPartition(p, img)
@@ -32,7 +32,7 @@ func (c *Cluster) refreshPartition(p *Partition, img *metadata.Image) {
 	if t.Known && t.PartitionEpoch == reg.PartitionEpoch {
 		return
 	}
-	c.On.Registered.call(p, reg)
+	call(c.On.Registered, p, reg)
 	*t = Registration{
 		true, reg.Leader, reg.LeaderEpoch, reg.PartitionEpoch, append(t.ISR[:0], reg.ISR...), c.Now,
 	}

@@ -59,7 +59,7 @@ func (c *Cluster) Node(id int32) *Node {
 func (c *Cluster) Crashed(node int32, powerLoss bool, now scheduler.Instant) {
 	c.Now = now
 	n := c.Node(node)
-	c.On.Crashing.call(n)
+	signal(c.On.Crashing, n)
 	c.noteUnclean(n)
 	c.end(n, powerLoss)
 }

@@ -72,7 +72,7 @@ func (c *Cluster) requireDurable(r *Replica) {
 		r.Required, r.RequiredWhy = r.WrittenRecords(), "written with flush.messages=1"
 		return
 	}
-	c.On.PowerLost.call(r, end)
+	call(c.On.PowerLost, r, end)
 	r.Required, r.RequiredWhy = end, "synced"
 }
 
@@ -124,7 +124,7 @@ func (c *Cluster) onRecovered(r *Replica, e *event.Event) {
 	if isCompacted {
 		x.Fates = r.slotFates(x.Found)
 	}
-	c.On.Recovering.call(r, x)
+	call(c.On.Recovering, r, x)
 	if isCompacted {
 		r.dropGone(x.Fates)
 	}

@@ -224,7 +224,7 @@ func (c *Cluster) onLogStartMoved(r *Replica, e *event.Event) {
 		c.Outside.AllowsStart(p.ID, e.Offset) {
 		p.Start = max(p.Start, e.Offset)
 	}
-	c.On.LogStartMoving.call(r, e.Offset)
+	call(c.On.LogStartMoving, r, e.Offset)
 	r.startAt(e.Offset)
 	c.mark(r, dirtyLogStart|dirtyEpochs)
 }

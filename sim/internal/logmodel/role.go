@@ -85,14 +85,14 @@ func (c *Cluster) confirmLeader(r *Replica) {
 	if reg == nil || reg.LeaderEpoch != r.Epoch {
 		return // it knows more by now
 	}
-	c.On.LeaderKnown.call(r, reg)
+	call(c.On.LeaderKnown, r, reg)
 	if !r.ISRKnown {
 		r.ISR, r.ISRKnown, r.ISRSince = append(r.ISR[:0], reg.ISR...), true, c.Now
 	}
 	if log := c.Open(r); log != nil {
 		// After an unclean election it may be beyond what counted until now.
 		c.commit(r, log.HighWatermark(), r.Epoch)
-		c.On.LeaderOpen.call(r, log)
+		call(c.On.LeaderOpen, r, log)
 		c.SampleStable(r)
 	}
 }

@@ -51,7 +51,7 @@ func (c *Cluster) onTxnCommitted(p *Partition, id int32) {
 		p.affect(id)
 	}
 	if ended := p.applyTxnBatch(id); len(ended) > 0 {
-		c.On.TxnEnded.call(p, TxnEnd{ended, id})
+		call(c.On.TxnEnded, p, TxnEnd{ended, id})
 	}
 	// A new leader may bring markers that are older than the lost one. They do not replace it.
 	if b.Marker != Open && !p.IsEpochSuperseded(b.Epoch) {

@@ -57,7 +57,7 @@ func (c *Cluster) visitDirty(r *Replica) {
 		c.confirmLeader(r)
 	}
 	if why&dirtyHighWatermark != 0 {
-		c.On.HighWatermarkMoved.call(r)
+		signal(c.On.HighWatermarkMoved, r)
 		c.SampleStable(r)
 	}
 	if why &^= dirtyHighWatermark | dirtyLeader; why == 0 {
@@ -72,20 +72,20 @@ func (c *Cluster) visitDirty(r *Replica) {
 
 func (c *Cluster) visitLog(r *Replica, log inspect.Replica, why uint8) {
 	if why&dirtyOpened != 0 {
-		c.On.Opening.call(r, log)
+		call(c.On.Opening, r, log)
 		r.onTieredOpened(log)
 		r.startAt(log.LogStartOffset())
 		r.Trusted = log.HighWatermark()
-		c.On.Opened.call(r, log)
+		call(c.On.Opened, r, log)
 	}
 	if why&dirtyLogStart != 0 {
-		c.On.LogStartChanged.call(r, log)
+		call(c.On.LogStartChanged, r, log)
 	}
 	if why&dirtyEpochs != 0 {
-		c.On.EpochsChanged.call(r, log)
+		call(c.On.EpochsChanged, r, log)
 	}
 	if why&dirtyProducers != 0 {
-		c.On.ProducersChanged.call(r, log)
+		call(c.On.ProducersChanged, r, log)
 	}
 }
 
@@ -98,7 +98,7 @@ func (c *Cluster) AtEnd(now scheduler.Instant) {
 				continue
 			}
 			if log := c.Open(r); log != nil {
-				c.On.Audit.call(r, log)
+				call(c.On.Audit, r, log)
 			}
 		}
 	}

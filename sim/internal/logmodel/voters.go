@@ -53,7 +53,7 @@ func (c *Cluster) onVotersAppended(r *Replica, b record.Batch) {
 	_ = raft.VoterSets(b, func(offset int64, ids []int32) {
 		// one that cannot be read the node has refused
 		if last := v.Last(); r.Role == Leading && last != nil && !slices.Equal(last.IDs, ids) {
-			c.On.VotersChanging.call(r, ids)
+			call(c.On.VotersChanging, r, ids)
 		}
 		v.sets = append(v.sets, VoterSet{offset, ids})
 	})

@@ -55,7 +55,7 @@ type process struct {
 func New(s Setting) *Checker {
 	c := &Checker{Setting: s, processes: map[int32]*process{}}
 	s.Cluster.CallAudits = append(s.Cluster.CallAudits, c.onCall)
-	s.Model.On.Event.Add(c.onEvent)
+	logmodel.Add(&s.Model.On.Event, c.onEvent)
 	return c
 }
 

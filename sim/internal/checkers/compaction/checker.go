@@ -26,27 +26,27 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c.tombstones.left = map[cleanedBatch][]int64{}
 	c.tombstones.removed = map[*logmodel.Replica]map[int64]bool{}
 	on := &model.On
-	on.After[event.BatchRetained].Add(c.checkRetainedBatch)
-	on.After[event.CleaningBegan].Add(c.noteRemovable)
-	on.Registered.Add(c.noteAssignment)
-	on.After[event.Truncated].Add(c.onTruncated)
-	on.Before[event.ReplicaRemoved].Add(func(r *logmodel.Replica, _ *event.Event) {
+	logmodel.Add(&on.After[event.BatchRetained], c.checkRetainedBatch)
+	logmodel.Add(&on.After[event.CleaningBegan], c.noteRemovable)
+	logmodel.Add(&on.Registered, c.noteAssignment)
+	logmodel.Add(&on.After[event.Truncated], c.onTruncated)
+	logmodel.Add(&on.Before[event.ReplicaRemoved], func(r *logmodel.Replica, _ *event.Event) {
 		delete(c.leftBehind, r)
 	})
-	on.Replacing.Add(c.checkReplacement)
-	on.Cleaning.Add(c.checkCleaned)
-	on.Recovering.Add(c.checkInterrupted)
-	on.After[event.SegmentsReplaced].Add(c.onSegmentsReplaced)
+	logmodel.Add(&on.Replacing, c.checkReplacement)
+	logmodel.Add(&on.Cleaning, c.checkCleaned)
+	logmodel.Add(&on.Recovering, c.checkInterrupted)
+	logmodel.Add(&on.After[event.SegmentsReplaced], c.onSegmentsReplaced)
 	for _, kind := range []event.Kind{event.Truncated, event.Recovered} {
-		on.After[kind].Add(func(r *logmodel.Replica, _ *event.Event) {
+		logmodel.Add(&on.After[kind], func(r *logmodel.Replica, _ *event.Event) {
 			c.tombstones.forgetFrom(r, r.End)
 		})
 	}
 	// A repair's copy is as compacted as its source, so it may have values that this log had removed.
-	on.After[event.RecordsRepaired].Add(func(r *logmodel.Replica, e *event.Event) {
+	logmodel.Add(&on.After[event.RecordsRepaired], func(r *logmodel.Replica, e *event.Event) {
 		c.tombstones.forgetFrom(r, e.Offset)
 	})
-	on.Opened.Add(c.onOpened)
-	on.Audit.Add(c.checkDeletedValues)
+	logmodel.Add(&on.Opened, c.onOpened)
+	logmodel.Add(&on.Audit, c.checkDeletedValues)
 	return c
 }

@@ -62,10 +62,10 @@ type shard struct {
 // NewCauses starts the rules. The caller must pass each request and response to Handle.
 func (c *Checker) NewCauses(nodes Nodes) *Causes {
 	x := &Causes{c, nodes, map[int32]*server{}, map[memberKey]*declaration{}, map[string]int64{}}
-	c.On.Audit.Add(x.auditAddedPartitions)
-	c.On.Event.Add(x.onEvent)
-	c.On.After[event.CoordinatorLoaded].Add(x.onLoaded)
-	c.On.After[event.Appended].Add(x.onAppended)
+	logmodel.Add(&c.On.Audit, x.auditAddedPartitions)
+	logmodel.Add(&c.On.Event, x.onEvent)
+	logmodel.Add(&c.On.After[event.CoordinatorLoaded], x.onLoaded)
+	logmodel.Add(&c.On.After[event.Appended], x.onAppended)
 	return x
 }
 

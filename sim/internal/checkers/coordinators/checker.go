@@ -39,9 +39,9 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 		event.Appended, event.BatchRetained, event.SegmentsReplaced, event.LogStartMoved,
 		event.HighWatermark, event.BecameLeader, event.CoordinatorLoaded,
 	} {
-		model.On.After[kind].Add(c.observeCoordinatorLog)
+		logmodel.Add(&model.On.After[kind], c.observeCoordinatorLog)
 	}
-	model.On.Event.Add(c.noteDeletion)
-	model.On.Audit.Add(c.auditCoordinator)
+	logmodel.Add(&model.On.Event, c.noteDeletion)
+	logmodel.Add(&model.On.Audit, c.auditCoordinator)
 	return c
 }

@@ -31,12 +31,12 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 		written: map[*logmodel.Partition]registration{}, adding: map[*logmodel.Partition][]int32{},
 	}
 	on := &model.On
-	on.BeforeNode[event.BrokerRegistered].Add(c.onBrokerRegistered)
-	on.AfterNode[event.ControllerActive].Add(c.forgetUncommitted)
-	on.AfterNode[event.PartitionChanged].Add(c.onPartitionChanged)
-	on.AfterNode[event.UncleanElection].Add(c.checkUncleanElection)
-	on.ImageCommitted.Add(c.forgetELR)
-	on.HighWatermarkMoved.Add(c.checkELRIsComplete)
+	logmodel.Add(&on.BeforeNode[event.BrokerRegistered], c.onBrokerRegistered)
+	logmodel.Add(&on.AfterNode[event.ControllerActive], c.forgetUncommitted)
+	logmodel.Add(&on.AfterNode[event.PartitionChanged], c.onPartitionChanged)
+	logmodel.Add(&on.AfterNode[event.UncleanElection], c.checkUncleanElection)
+	logmodel.Add(&on.ImageCommitted, c.forgetELR)
+	logmodel.Add(&on.HighWatermarkMoved, c.checkELRIsComplete)
 	return c
 }
 

@@ -152,7 +152,7 @@ func New(
 	h.ledger, h.prompt = l.To(h.collect), l
 	if model != nil {
 		model.Describe, model.TxnOf = h.describe, h.txnOf
-		model.On.TxnEnded.Add(h.onMarker)
+		logmodel.Add(&model.On.TxnEnded, h.onMarker)
 	}
 	return h
 }

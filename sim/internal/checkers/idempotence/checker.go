@@ -21,23 +21,23 @@ type Checker struct {
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{Cluster: model, ledger: l}
 	on := &model.On
-	on.After[event.Appended].Add(c.checkSequence)
-	on.After[event.RemoteStateRestored].Add(func(r *logmodel.Replica, _ *event.Event) {
+	logmodel.Add(&on.After[event.Appended], c.checkSequence)
+	logmodel.Add(&on.After[event.RemoteStateRestored], func(r *logmodel.Replica, _ *event.Event) {
 		log := c.Open(r)
 		c.checkProducerState(r, log, !log.IsRebuilding())
 	})
-	on.ProducersChanged.Add(func(r *logmodel.Replica, log inspect.Replica) {
+	logmodel.Add(&on.ProducersChanged, func(r *logmodel.Replica, log inspect.Replica) {
 		if !r.IsSpared(l, judge.I8) {
 			c.checkProducerState(r, log, false)
 		}
 	})
-	on.After[event.BecameLeader].Add(c.checkEarlierProducers)
-	on.After[event.Appended].Add(func(r *logmodel.Replica, e *event.Event) {
+	logmodel.Add(&on.After[event.BecameLeader], c.checkEarlierProducers)
+	logmodel.Add(&on.After[event.Appended], func(r *logmodel.Replica, e *event.Event) {
 		if len(r.Slots) == 1 {
 			c.checkEarlierProducers(r, e)
 		}
 	})
-	on.Audit.Add(func(r *logmodel.Replica, log inspect.Replica) {
+	logmodel.Add(&on.Audit, func(r *logmodel.Replica, log inspect.Replica) {
 		c.checkProducerState(r, log, true)
 	})
 	return c

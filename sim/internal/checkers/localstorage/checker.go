@@ -27,25 +27,25 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 		return l.WaivesAll(judge.TopicDeleted, p.Deleted)
 	}
 	on := &model.On
-	on.Appending.Add(c.checkAppendEpoch)
-	on.EpochsChanged.Add(logmodel.UnlessSpared(l, judge.I4, c.checkEpochs))
-	on.LogStartMoving.Add(c.checkRetention)
-	on.Before[event.CopyExpired].Add(c.checkExpiredCopy)
-	on.LogStartChanged.Add(c.checkLogStart)
-	on.Crashing.Add(c.checkCleanMark)
-	on.PowerLost.Add(c.checkFlushed)
-	on.PowerLost.Add(c.checkFirstSnapshot)
-	on.Recovering.Add(logmodel.UnlessSpared(l, judge.I13, c.checkRecovery))
-	on.After[event.Truncated].Add(c.onShortened)
-	on.After[event.Recovered].Add(c.onShortened)
-	on.After[event.Written].Add(logmodel.UnlessSpared(l, judge.I13, c.checkCheckpoints))
-	on.After[event.SegmentsReplaced].Add(c.checkSwap)
-	on.Opened.Add(func(r *logmodel.Replica, log inspect.Replica) {
+	logmodel.Add(&on.Appending, c.checkAppendEpoch)
+	logmodel.Add(&on.EpochsChanged, logmodel.UnlessSpared(l, judge.I4, c.checkEpochs))
+	logmodel.Add(&on.LogStartMoving, c.checkRetention)
+	logmodel.Add(&on.Before[event.CopyExpired], c.checkExpiredCopy)
+	logmodel.Add(&on.LogStartChanged, c.checkLogStart)
+	logmodel.Add(&on.Crashing, c.checkCleanMark)
+	logmodel.Add(&on.PowerLost, c.checkFlushed)
+	logmodel.Add(&on.PowerLost, c.checkFirstSnapshot)
+	logmodel.Add(&on.Recovering, logmodel.UnlessSpared(l, judge.I13, c.checkRecovery))
+	logmodel.Add(&on.After[event.Truncated], c.onShortened)
+	logmodel.Add(&on.After[event.Recovered], c.onShortened)
+	logmodel.Add(&on.After[event.Written], logmodel.UnlessSpared(l, judge.I13, c.checkCheckpoints))
+	logmodel.Add(&on.After[event.SegmentsReplaced], c.checkSwap)
+	logmodel.Add(&on.Opened, func(r *logmodel.Replica, log inspect.Replica) {
 		if r.Partition.Tier != nil && !r.IsSpared(l, judge.I14) {
 			c.checkFirstSegment(r, log)
 		}
 	})
-	on.Audit.Add(c.audit)
+	logmodel.Add(&on.Audit, c.audit)
 	return c
 }
 

@@ -29,8 +29,8 @@ type deletions struct {
 // ExpectDeletions turns I35 on.
 func (c *Checker) ExpectDeletions(soundDisks bool) {
 	if c.deletions == nil {
-		c.On.Event.Add(c.observeDeletions)
-		c.On.Opening.Add(c.checkStartKept)
+		logmodel.Add(&c.On.Event, c.observeDeletions)
+		logmodel.Add(&c.On.Opening, c.checkStartKept)
 	}
 	c.deletions = &deletions{soundDisks: soundDisks, requested: map[*logmodel.Partition][]int64{},
 		last: map[*logmodel.Replica]int64{}, atStop: map[*logmodel.Replica]int64{}}

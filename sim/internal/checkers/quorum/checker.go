@@ -28,21 +28,21 @@ func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 		ballots: map[ballot]scheduler.Instant{},
 	}
 	on := &model.On
-	on.Before[event.RaftBecame].Add(c.checkRole)
-	on.Before[event.RaftVoted].Add(c.checkVote)
-	on.Before[event.RaftVoters].Add(c.checkReportedVoters)
-	on.Before[event.RaftHighWatermark].Add(c.checkHighWatermarkRises)
-	on.After[event.RaftHighWatermark].Add(c.checkHighWatermark)
-	on.After[event.RaftTruncated].Add(c.checkTruncation)
-	on.After[event.SnapshotLoaded].Add(c.checkSnapshotContinued)
-	on.After[event.Appended].Add(c.onMetadataAppended)
-	on.VotersChanging.Add(c.checkChange)
-	on.AfterNode[event.ControllerActive].Add(c.onControllerActive)
-	on.AfterNode[event.MetadataApplied].Add(c.onMetadataApplied)
-	on.ImageCommitted.Add(c.checkFeatures)
+	logmodel.Add(&on.Before[event.RaftBecame], c.checkRole)
+	logmodel.Add(&on.Before[event.RaftVoted], c.checkVote)
+	logmodel.Add(&on.Before[event.RaftVoters], c.checkReportedVoters)
+	logmodel.Add(&on.Before[event.RaftHighWatermark], c.checkHighWatermarkRises)
+	logmodel.Add(&on.After[event.RaftHighWatermark], c.checkHighWatermark)
+	logmodel.Add(&on.After[event.RaftTruncated], c.checkTruncation)
+	logmodel.Add(&on.After[event.SnapshotLoaded], c.checkSnapshotContinued)
+	logmodel.Add(&on.After[event.Appended], c.onMetadataAppended)
+	logmodel.Add(&on.VotersChanging, c.checkChange)
+	logmodel.Add(&on.AfterNode[event.ControllerActive], c.onControllerActive)
+	logmodel.Add(&on.AfterNode[event.MetadataApplied], c.onMetadataApplied)
+	logmodel.Add(&on.ImageCommitted, c.checkFeatures)
 	for _, kind := range []event.Kind{event.ReplicaRemoved, event.LogSetAside, event.BecameFollower} {
-		on.Before[kind].Add(c.onStrayEvent)
+		logmodel.Add(&on.Before[kind], c.onStrayEvent)
 	}
-	on.Audit.Add(c.checkStrays)
+	logmodel.Add(&on.Audit, c.checkStrays)
 	return c
 }

@@ -21,31 +21,32 @@ type Checker struct {
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{Cluster: model, ledger: l}
 	on := &model.On
-	on.Before[event.BecameLeader].Add(func(r *logmodel.Replica, _ *event.Event) {
+	logmodel.Add(&on.Before[event.BecameLeader], func(r *logmodel.Replica, _ *event.Event) {
 		if len(r.Partition.Unclean) > 0 {
 			l.LeaveSafety()
 		}
 	})
-	on.Appending.Add(c.checkAppend)
-	on.Disagreeing.Add(c.onDisagreeing)
-	on.Elected.Add(c.checkElected)
-	on.Registered.Add(c.checkRegistration)
-	on.LeaderKnown.Add(c.checkLeadership)
-	on.HighWatermarkMoved.Add(c.checkLeaderHighWatermark)
-	on.Before[event.BecameLeader].Add(c.checkOnlyLeader)
-	on.Before[event.BecameLeader].Add(c.checkEpochRises)
-	on.Before[event.BecameFollower].Add(c.checkEpochRises)
-	on.Before[event.Truncated].Add(c.checkLeaderTruncates)
-	on.Before[event.Truncated].Add(logmodel.UnlessSpared(l, judge.I21, c.checkTruncatedCopy))
-	on.Before[event.HighWatermark].Add(c.checkMove)
-	on.After[event.HighWatermark].Add(c.checkMoved)
-	on.After[event.ReplicaThrottled].Add(c.onReplicaThrottled)
-	on.After[event.RemoteStateRestored].Add(func(r *logmodel.Replica, e *event.Event) {
+	logmodel.Add(&on.Appending, c.checkAppend)
+	logmodel.Add(&on.Disagreeing, c.onDisagreeing)
+	logmodel.Add(&on.Elected, c.checkElected)
+	logmodel.Add(&on.Registered, c.checkRegistration)
+	logmodel.Add(&on.LeaderKnown, c.checkLeadership)
+	logmodel.Add(&on.HighWatermarkMoved, c.checkLeaderHighWatermark)
+	logmodel.Add(&on.Before[event.BecameLeader], c.checkOnlyLeader)
+	logmodel.Add(&on.Before[event.BecameLeader], c.checkEpochRises)
+	logmodel.Add(&on.Before[event.BecameFollower], c.checkEpochRises)
+	logmodel.Add(&on.Before[event.Truncated], c.checkLeaderTruncates)
+	logmodel.Add(&on.Before[event.Truncated],
+		logmodel.UnlessSpared(l, judge.I21, c.checkTruncatedCopy))
+	logmodel.Add(&on.Before[event.HighWatermark], c.checkMove)
+	logmodel.Add(&on.After[event.HighWatermark], c.checkMoved)
+	logmodel.Add(&on.After[event.ReplicaThrottled], c.onReplicaThrottled)
+	logmodel.Add(&on.After[event.RemoteStateRestored], func(r *logmodel.Replica, e *event.Event) {
 		if e.Peer != none { // checkElected compares a replica that is about to lead
 			c.checkPrefix(r)
 		}
 	})
-	on.After[event.RaftHighWatermark].Add(func(r *logmodel.Replica, _ *event.Event) {
+	logmodel.Add(&on.After[event.RaftHighWatermark], func(r *logmodel.Replica, _ *event.Event) {
 		if r.Role != logmodel.Leading {
 			c.checkPrefix(r)
 		}

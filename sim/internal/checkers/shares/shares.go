@@ -89,7 +89,7 @@ func New(
 		unheard: make([][]scheduler.Instant, len(partitions)),
 	}
 	s.ledger = l.To(s.violations.Add)
-	c.On.After[event.Appended].Add(s.onAppended)
+	logmodel.Add(&c.On.After[event.Appended], s.onAppended)
 	return s
 }
 

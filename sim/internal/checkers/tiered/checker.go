@@ -30,21 +30,21 @@ type Checker struct {
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{Cluster: model, ledger: l}
 	on := &model.On
-	on.After[event.Appended].Add(c.observeRemoteMetadata)
-	on.After[event.HighWatermark].Add(c.observeRemoteMetadata)
-	on.Before[event.LocalStartMoved].Add(c.checkLocalStartMove)
-	on.Before[event.LocalStartMoved].Add(c.checkDeletedWasRead)
-	on.Before[event.RemoteStateRestored].Add(c.checkRestorePoint)
-	on.After[event.RemoteStateRestored].Add(c.checkRestored)
-	on.AfterNode[event.PartitionChanged].Add(c.noteElection)
-	on.After[event.RemoteLogResumed].Add(c.noteResumed)
-	on.Elected.Add(c.checkElected)
-	on.LogStartMoving.Add(c.allowTieredStart)
-	on.LogStartChanged.Add(c.checkLocalStart)
-	on.Opened.Add(logmodel.UnlessSpared(l, judge.I39, c.checkOpened))
-	on.LeaderOpen.Add(func(r *logmodel.Replica, log inspect.Replica) {
+	logmodel.Add(&on.After[event.Appended], c.observeRemoteMetadata)
+	logmodel.Add(&on.After[event.HighWatermark], c.observeRemoteMetadata)
+	logmodel.Add(&on.Before[event.LocalStartMoved], c.checkLocalStartMove)
+	logmodel.Add(&on.Before[event.LocalStartMoved], c.checkDeletedWasRead)
+	logmodel.Add(&on.Before[event.RemoteStateRestored], c.checkRestorePoint)
+	logmodel.Add(&on.After[event.RemoteStateRestored], c.checkRestored)
+	logmodel.Add(&on.AfterNode[event.PartitionChanged], c.noteElection)
+	logmodel.Add(&on.After[event.RemoteLogResumed], c.noteResumed)
+	logmodel.Add(&on.Elected, c.checkElected)
+	logmodel.Add(&on.LogStartMoving, c.allowTieredStart)
+	logmodel.Add(&on.LogStartChanged, c.checkLocalStart)
+	logmodel.Add(&on.Opened, logmodel.UnlessSpared(l, judge.I39, c.checkOpened))
+	logmodel.Add(&on.LeaderOpen, func(r *logmodel.Replica, log inspect.Replica) {
 		c.checkTieredStart(r, log.LogStartOffset(), "became leader")
 	})
-	on.Audit.Add(c.checkLocalStart)
+	logmodel.Add(&on.Audit, c.checkLocalStart)
 	return c
 }

@@ -18,9 +18,9 @@ type Checker struct {
 func New(l *judge.Ledger, model *logmodel.Cluster) *Checker {
 	c := &Checker{Cluster: model, ledger: l}
 	on := &model.On
-	on.HighWatermarkMoved.Add(c.checkStable)
-	on.Opened.Add(func(r *logmodel.Replica, _ inspect.Replica) { c.checkStable(r) })
-	on.Deciding.Add(c.checkDecision)
-	on.TxnEnded.Add(c.checkDecided)
+	logmodel.Add(&on.HighWatermarkMoved, c.checkStable)
+	logmodel.Add(&on.Opened, func(r *logmodel.Replica, _ inspect.Replica) { c.checkStable(r) })
+	logmodel.Add(&on.Deciding, c.checkDecision)
+	logmodel.Add(&on.TxnEnded, c.checkDecided)
 	return c
 }
