@@ -90,7 +90,7 @@ func makeRoot(root string) error {
 		return err
 	}
 	for _, dir := range missing {
-		if err := syncDir(filepath.Dir(dir)); err != nil {
+		if err := platform.SyncDirAt(filepath.Dir(dir)); err != nil {
 			return err
 		}
 	}
@@ -106,15 +106,6 @@ func missingAt(dir string) (missing []string) {
 		missing = append(missing, dir)
 		dir = filepath.Dir(dir)
 	}
-}
-
-func syncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	return platform.SyncDir(f)
 }
 
 // Broken is a disk that New could not open because of err: every call on it answers that.

@@ -114,11 +114,7 @@ func mkdirDurably(path string, mode, parentMode fs.FileMode) error {
 	if err := os.MkdirAll(path, mode); err != nil {
 		return err
 	}
-	parent, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(platform.SyncDir(parent), parent.Close())
+	return platform.SyncDirAt(filepath.Dir(path))
 }
 
 // Remove implements seam.Dir.

@@ -20,8 +20,8 @@ import (
 // so that a chmod or a copy of all configuration files passes over it.
 const NotesDir = ".lockstep-clusters"
 
-// ClusterNotes are the directories in which a controller notes that its log directory has held a
-// cluster. It writes to the first one that it can, and reads all.
+// ClusterNotes lists the directories for a controller's note, which says that its log directory has
+// held a cluster. The controller writes to the first writable directory, and reads all of them.
 //
 // An empty log directory may be new, or the mount point of a volume that is not mounted. Only a
 // file outside the volume can tell. Without it, voters that are all empty would begin a new
@@ -143,15 +143,8 @@ func writeNote(file, text string) error {
 		return err
 	}
 	_, err = f.WriteString(text)
-	return errors.Join(err, f.Sync(), f.Close(), syncDir(dir), syncDir(filepath.Dir(dir)))
-}
-
-func syncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(platform.SyncDir(f), f.Close())
+	return errors.Join(err, f.Sync(), f.Close(),
+		platform.SyncDirAt(dir), platform.SyncDirAt(filepath.Dir(dir)))
 }
 
 // noteCluster runs on the loop before the node is ready, so that no record precedes the note.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/storage"
+	"github.com/lockstep/lockstep/internal/base/platform"
 )
 
 // keptDir is the subdirectory of a partition in which a broker's repair keeps originals, too.
@@ -40,11 +41,11 @@ func (p *Repair) Apply(now time.Time, progress func(written, total int64)) error
 	for _, step := range []func() error{
 		func() error { return makeDirLike(filepath.Dir(kept), dir) },
 		func() error { return os.Link(p.File, kept) },
-		func() error { return syncDir(filepath.Dir(kept)) },
+		func() error { return platform.SyncDirAt(filepath.Dir(kept)) },
 		p.removeDescriptions,
-		func() error { return syncDir(dir) },
+		func() error { return platform.SyncDirAt(dir) },
 		func() error { return os.Rename(tmp, p.File) },
-		func() error { p.Original = kept; return syncDir(dir) },
+		func() error { p.Original = kept; return platform.SyncDirAt(dir) },
 	} {
 		if err := step(); err != nil {
 			return err
@@ -59,13 +60,13 @@ func (p *Repair) removeDescriptions() error {
 	dir, base := p.segment.dir(), strings.TrimSuffix(p.File, ".log")
 	root := filepath.Dir(dir)
 	// With its entry in the checkpoint, a log would take the manifest for lost and fetch all again.
-	err := errors.Join(removeAll(filepath.Join(root, "manifest-checkpoint")), syncDir(root),
+	err := errors.Join(removeAll(filepath.Join(root, "manifest-checkpoint")), platform.SyncDirAt(root),
 		removeAll(base+".index", base+".timeindex", filepath.Join(dir, storage.ManifestFile)))
 	if err != nil || p.segment.end != noEnd || !p.segment.wasClosedCleanly() {
 		return err
 	}
 	// After a clean shutdown a start expects the last segment's indexes, and has their checksums.
-	return errors.Join(removeAll(filepath.Join(root, "clean-shutdown-checkpoint")), syncDir(root),
+	return errors.Join(removeAll(filepath.Join(root, "clean-shutdown-checkpoint")), platform.SyncDirAt(root),
 		createLike(base+".index", p.File), createLike(base+".timeindex", p.File))
 }
 

@@ -4,8 +4,6 @@ package verify
 
 import "io/fs"
 
-// These systems have no numeric owners, and no fsync of a directory.
+// These systems have no numeric owners.
 
 func chownLike(string, fs.FileInfo) error { return nil }
-
-func syncDir(string) error { return nil }

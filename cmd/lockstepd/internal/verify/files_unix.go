@@ -16,12 +16,3 @@ func chownLike(name string, like fs.FileInfo) error {
 	}
 	return os.Lchown(name, int(owner.Uid), int(owner.Gid))
 }
-
-func syncDir(name string) error {
-	dir, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	return dir.Sync()
-}
