@@ -66,6 +66,5 @@ func addCleanup(log *storage.LogConfig, c config.TopicConfig) {
 		log.RetentionBytes, log.RetentionMs = -1, -1 // the log start alone decides
 	}
 	log.HasOwnDefaults = !c.HasKafkaDefaults()
-	log.RetainsFromWrite = log.HasOwnDefaults && log.Delete &&
-		c.Chain("retention.ms")[0].Source == config.SourceDefault
+	log.RetainsFromWrite = log.Delete && c.RetainsFromWrite()
 }

@@ -186,6 +186,7 @@ var edges = map[string]map[string]string{
 	"core/controller": {
 		"core/internal/statelimit": "admits metadata",
 		"core/internal/metaweight": "the bytes of a change",
+		"core/config":              "the keys of replication",
 		"core/rules":               "the decisions that a lab replaces",
 		"core/internal/yield":      "large requests",
 		"core/internal/probe":      "whether a broker's process has ended", "network": "brokers' addresses",

@@ -36,7 +36,7 @@ func runRestore(args []string, stdout, stderr io.Writer) int {
 	flags.BoolVar(&o.inContainer, "container", false, "take the node's settings from the "+
 		"environment, as lockstepd container does")
 	flags.Int32SliceVar(&o.brokers, "brokers", nil, "`ids` of all brokers of the restored cluster; default: those of the backup, or the single node")
-	flags.IntVar(&o.replicas, "replication-factor", backup.UsualReplicas, "give each partition at "+
+	flags.IntVar(&o.replicas, "replication-factor", config.FullReplicas, "give each partition at "+
 		"least `N` replicas, if there are so many brokers. Pass the same on all nodes")
 	o.addClusterFlags(flags, "backup")
 	flags.BoolVar(&o.json, "json", false, "print what was restored as JSON")

@@ -223,8 +223,8 @@ func (d *describer) broker(s *Server) {
 		var value *string
 		if v, ok := s.Config.BrokerValue(key.Name, dynamic); ok {
 			v = key.Normal(v)
-			if slices.Contains(derivedKeys, key.Name) {
-				v = strconv.Itoa(int(s.Config.ReplicationFactor(key.Name, s.Image().NumBrokers())))
+			if isDerived(key.Name) {
+				v = strconv.Itoa(int(s.Config.ReplicationFactor(key.Name, s.expectedBrokers())))
 			}
 			value = &v
 		}

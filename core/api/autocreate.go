@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/dlq"
 	"github.com/lockstep/lockstep/core/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -113,7 +114,7 @@ func (s *Server) creatable(name string) kmsg.CreateTopicsRequestTopic {
 		if s.Config.IsSet("num.partitions") {
 			t.NumPartitions = s.Config.NumPartitions
 		}
-		if s.Config.IsSet(keyDefaultReplicas) {
+		if s.Config.IsSet(config.KeyDefaultReplicas) {
 			t.ReplicationFactor = s.Config.DefaultReplicationFactor
 		}
 		return t

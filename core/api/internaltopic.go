@@ -10,26 +10,26 @@ import (
 
 // internalTopic returns how the broker creates a topic that it needs itself; nil for other topics.
 func (s *Server) internalTopic(name string) *config.InternalTopic {
-	return s.Config.InternalAmong(s.Image().NumBrokers(), name)
+	return s.Config.InternalAmong(s.expectedBrokers(), name)
 }
 
 // reportInternalTopic emits why an internal topic was not created. Clients only see that their
 // coordinator is not available, and retry without an error.
 func (s *Server) reportInternalTopic(name string, err *kerr.Error, message string) {
-	users, key := "consumer groups", "offsets.topic.replication.factor"
+	users := "consumer groups"
 	switch name {
 	case config.TransactionState:
-		users, key = "transactions", "transaction.state.log.replication.factor"
+		users = "transactions"
 	case config.ShareGroupState:
-		users, key = "share groups", "share.coordinator.state.topic.replication.factor"
+		users = "share groups"
 	case config.RemoteLogMetadata:
 		users = "copies to the object store"
-		key = "rlmm.config.remote.log.metadata.topic.replication.factor"
 	}
+	keys, _ := config.ReplicationKeysOf(name)
 	factor := s.internalTopic(name).ReplicationFactor
 	note := fmt.Sprintf("%s; %s do not work until the topic exists", message, users)
 	if err == kerr.InvalidReplicationFactor {
-		note += fmt.Sprintf(". %s is %d: start that many brokers, or lower it", key, factor)
+		note += fmt.Sprintf(". %s is %d: start that many brokers, or lower it", keys.Replicas, factor)
 	}
 	s.reportUncreated(name, factor, note)
 }

@@ -11,17 +11,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-const keyDefaultReplicas = "default.replication.factor"
+// isDerived reports whether a broker key's default follows the number of brokers.
+func isDerived(key string) bool {
+	isOf := func(k config.ReplicationKeys) bool { return k.Replicas == key }
+	return key == config.KeyDefaultReplicas || slices.ContainsFunc(config.InternalKeys, isOf)
+}
 
-// derivedKeys are the broker keys whose default follows the number of brokers.
-var derivedKeys = []string{
-	keyDefaultReplicas, "offsets.topic.replication.factor",
-	"share.coordinator.state.topic.replication.factor", "transaction.state.log.replication.factor",
+func (s *Server) expectedBrokers() int {
+	img := s.Image()
+	return s.Config.ExpectedBrokers(img.NumBrokers(), img.NumTopics() > 0)
 }
 
 // derivesReplicas reports whether the default replication factor follows the number of brokers.
 func (s *Server) derivesReplicas() bool {
-	return !s.Config.HasKafkaDefaults() && !s.Config.IsSet(keyDefaultReplicas)
+	return !s.Config.HasKafkaDefaults() && !s.Config.IsSet(config.KeyDefaultReplicas)
 }
 
 // awaitsBrokers reports whether to repeat a client's CreateTopics, because the brokers for the

@@ -61,7 +61,7 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "controller.quota.window.size.seconds", Type: Int, Default: "1", Min: 1, Max: math.MaxInt32, Doc: "Length of each sample for the quota controller_mutation_rate."},
 	{Name: CordonedLogDirs, Type: List, Default: "", Doc: "Comma-separated log directories that get no new partitions. *: all."},
 	{
-		Name: keyDefaultReplicas, Type: Int, Default: "3", Kafka: "1", Min: 1, Max: math.MaxInt16,
+		Name: KeyDefaultReplicas, Type: Int, Default: "3", Kafka: "1", Min: 1, Max: math.MaxInt16,
 		Doc: "Replication factor of a topic that is created without one." + fewerBrokers,
 	},
 	{
@@ -291,9 +291,9 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "offsets.topic.compression.codec", Type: Int, Default: "0", Max: 4, Doc: "Compression of __consumer_offsets: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd."},
 	{Name: "offsets.topic.num.partitions", Type: Int, Default: "50", Min: 1, Max: math.MaxInt32, Doc: "Number of partitions of __consumer_offsets. Must not change once the topic exists."},
 	{
-		Name: keyOffsetsReplicas, Type: Short, Default: "3", Min: 1, Max: math.MaxInt16,
-		Doc: "Replication factor of __consumer_offsets." + fewerBrokers + " No topic gets a " +
-			"default replication factor below this value, or else below the number of voters.",
+		Name: KeyOffsetsReplicas, Type: Short, Default: "3", Min: 1, Max: math.MaxInt16,
+		Doc: "Replication factor of __consumer_offsets." + fewerBrokers + " A new cluster " +
+			"waits for this many brokers, or else for one for each voter.",
 	},
 	{Name: "offsets.topic.segment.bytes", Type: Int, Default: "104857600", Min: 1024, Max: math.MaxInt32, Doc: "Segment size of __consumer_offsets."},
 	{Name: "process.roles", Type: List, Default: "broker,controller", Values: []string{"broker", "controller"}, Doc: "Roles of this node: broker, controller, or both."},

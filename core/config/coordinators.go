@@ -34,9 +34,11 @@ type Override struct {
 }
 
 // Internal is InternalAmong before any broker has registered.
-func (c *Config) Internal(topic string) *InternalTopic { return c.InternalAmong(0, topic) }
+func (c *Config) Internal(topic string) *InternalTopic {
+	return c.InternalAmong(c.ExpectedBrokers(0, false), topic)
+}
 
-// InternalAmong is how a topic that the brokers need is created in a cluster of so many registered
+// InternalAmong is how a topic that the brokers need is created in a cluster of so many expected
 // brokers; nil for any other topic.
 func (c *Config) InternalAmong(brokers int, topic string) *InternalTopic {
 	switch topic {
@@ -56,7 +58,7 @@ func (c *Config) offsetsTopic(brokers int) *InternalTopic {
 	return &InternalTopic{
 		Name:              ConsumerOffsets,
 		Partitions:        c.int32("offsets.topic.num.partitions"),
-		ReplicationFactor: c.ReplicationFactor(keyOffsetsReplicas, brokers),
+		ReplicationFactor: c.ReplicationFactor(KeyOffsetsReplicas, brokers),
 		Overrides: []Override{
 			{"cleanup.policy", "compact"},
 			{"compression.type", "producer"},

@@ -68,7 +68,7 @@ var clusterWideKeys = []string{
 	"message.max.bytes",
 	"metric.reporters",
 	"min.insync.replicas",
-	"min.insync.replicas.confirmed",
+	KeyMinISRConfirmed,
 	"num.io.threads",
 	"num.network.threads",
 	"num.recovery.threads.per.data.dir",
@@ -137,7 +137,7 @@ var dynamicOnlyKeys = []Key{
 	{Name: "follower.replication.throttled.rate", Type: Long, Default: "9223372036854775807", Max: anyLong, Doc: "Bytes per second that a broker fetches for the replicas in follower.replication.throttled.replicas."},
 	{Name: "leader.replication.throttled.rate", Type: Long, Default: "9223372036854775807", Max: anyLong, Doc: "Bytes per second that a broker sends to followers for the replicas in leader.replication.throttled.replicas."},
 	{
-		Name: "min.insync.replicas.confirmed", Type: Boolean, Default: "false",
+		Name: KeyMinISRConfirmed, Type: Boolean, Default: "false",
 		Doc: "Whether an operator has chosen the cluster's min.insync.replicas=1, so that the " +
 			"controller does not raise it. The controller sets this key with that value.",
 	},

@@ -16,14 +16,14 @@ func (c *Config) TieredEnabled() bool { return c.boolean(KeyTieredStorage) }
 func (c *Config) RemoteRequestTimeout() time.Duration { return c.millis(keyRemoteTimeout) }
 
 // RemoteMetadataTopic returns how __remote_log_metadata is created in a cluster of so many
-// registered brokers.
+// expected brokers.
 //
 // Kafka's default of three replicas stops tiering in a smaller cluster. So the default follows the
 // brokers with each defaults.profile.
 func (c *Config) RemoteMetadataTopic(brokers int) *InternalTopic {
 	replicas, minISR := c.long(keyRemoteReplicas), c.long(keyRemoteMinISR)
 	if !c.IsSet(keyRemoteReplicas) {
-		replicas = min(replicas, max(int64(brokers), int64(c.ReplicationFactor(keyOffsetsReplicas, 0))))
+		replicas = min(replicas, max(int64(brokers), int64(c.ReplicationFactor(KeyOffsetsReplicas, 1))))
 	}
 	if !c.IsSet(keyRemoteMinISR) && replicas < 3 {
 		minISR = 1

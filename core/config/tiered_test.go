@@ -124,7 +124,8 @@ func TestMetadataTopicFitsTheCluster(t *testing.T) {
 		{keyRemoteReplicas + "=1", 3, "1 1"},
 		{keyRemoteReplicas + "=2 " + keyRemoteMinISR + "=2", 3, "2 2"},
 	} {
-		topic := parseWords(t, test.settings).RemoteMetadataTopic(test.brokers)
+		c := parseWords(t, test.settings)
+		topic := c.RemoteMetadataTopic(c.ExpectedBrokers(test.brokers, false))
 		got := fmt.Sprint(topic.ReplicationFactor)
 		for _, o := range topic.Overrides {
 			if o.Key == "min.insync.replicas" {

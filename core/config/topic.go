@@ -124,6 +124,12 @@ func (t TopicConfig) appendChain(chain []Entry, k *Key) []Entry {
 // HasKafkaDefaults is that of the node's configuration.
 func (t TopicConfig) HasKafkaDefaults() bool { return t.config.HasKafkaDefaults() }
 
+// RetainsFromWrite reports whether retention.ms has Lockstep's default, with which a record's age
+// counts from its write if that is later than its timestamp.
+func (t TopicConfig) RetainsFromWrite() bool {
+	return !t.HasKafkaDefaults() && t.Chain("retention.ms")[0].Source == SourceDefault
+}
+
 // Told is Chain as Kafka tells it.
 func (t TopicConfig) Told(key string) []Entry {
 	chain := t.Chain(key)

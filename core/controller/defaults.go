@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 )
@@ -19,17 +20,6 @@ const (
 	featureDefaults = "lockstep.defaults"
 	// featureOfKey precedes a key that the broker's file sets. The highest level is the value.
 	featureOfKey = "lockstep.config."
-)
-
-const (
-	keyDefaultReplicas = "default.replication.factor"
-	keyOffsetsReplicas = "offsets.topic.replication.factor"
-)
-
-// With these, a partition survives the loss of one disk, and takes writes while a broker is down.
-const (
-	fullReplicas = 3
-	fullMinISR   = 2
 )
 
 // Defaults is what the file of a node with Lockstep's defaults says of replication.
@@ -105,17 +95,17 @@ func (c *Controller) knowsAllFiles() bool {
 // to three. A fenced broker counts, so a restart changes nothing.
 func (c *Controller) placeByDefault(partitions int) ([][]int32, *fault) {
 	d := c.cfg.Defaults
-	if d == nil || valueAmong(d.values, keyDefaultReplicas) > 0 {
+	if d == nil || valueAmong(d.values, config.KeyDefaultReplicas) > 0 {
 		return c.placeReplicas(partitions, int(c.cfg.DefaultReplicationFactor))
 	}
-	if _, highest := c.fileValues(keyDefaultReplicas); highest > 0 {
+	if _, highest := c.fileValues(config.KeyDefaultReplicas); highest > 0 {
 		return c.placeReplicas(partitions, highest)
 	}
 	registered := c.img.NumBrokers()
-	if awaited := min(c.awaitedBrokers(), fullReplicas); registered < awaited {
+	if awaited := min(c.awaitedBrokers(), config.FullReplicas); registered < awaited {
 		return nil, refuse(kerr.InvalidReplicationFactor, c.awaitedMessage(awaited))
 	}
-	return c.placeReplicas(partitions, min(registered, fullReplicas))
+	return c.placeReplicas(partitions, min(registered, config.FullReplicas))
 }
 
 func (c *Controller) awaitedMessage(awaited int) string {
@@ -126,7 +116,7 @@ func (c *Controller) awaitedMessage(awaited int) string {
 		text += "; a new cluster may stop waiting after broker.session.timeout.ms"
 	}
 	return fmt.Sprintf("%s. If that lasts and no other broker will start, set %s=%d on the brokers",
-		text, keyOffsetsReplicas, max(registered, 1))
+		text, config.KeyOffsetsReplicas, max(registered, 1))
 }
 
 // awaitedBrokers is how many brokers must register before a topic gets the default replication
@@ -134,13 +124,13 @@ func (c *Controller) awaitedMessage(awaited int) string {
 //
 // It is offsets.topic.replication.factor, which files for a single broker set, or else the number
 // of voters. That may be too low, so a new cluster waits for more until no broker has joined for a
-// session.
+// session. Once a cluster has a topic, the voters do not count: it may have fewer brokers for good.
 //
 // Example 1: three combined nodes have Kafka's sample file, which sets that key to 1.
 // Example 2: three brokers have one separate controller, and no file sets that key.
 func (c *Controller) awaitedBrokers() int {
 	d := c.cfg.Defaults
-	stated, _ := c.fileValues(keyOffsetsReplicas)
+	stated, _ := c.fileValues(config.KeyOffsetsReplicas)
 	isGrowing := c.env.Loop.Now() < c.growsUntil
 	switch {
 	case isGrowing && d.IsBroker:
@@ -150,7 +140,9 @@ func (c *Controller) awaitedBrokers() int {
 	case !c.knowsAllFiles():
 		return 1 // an older broker's file may set the key
 	case isGrowing:
-		return fullReplicas
+		return config.FullReplicas
+	case c.img.NumTopics() > 0:
+		return 1
 	}
 	return d.Voters()
 }
@@ -165,14 +157,16 @@ func (c *Controller) scheduleUpkeep() {
 	}
 	epoch := c.epoch
 	c.upkeep = c.env.Loop.AfterFunc(upkeepInterval, func() {
-		if c.epoch == epoch && c.img.NumBrokers() > 0 && c.knowsAllFiles() {
-			c.raiseMinISR()
+		if c.epoch != epoch {
+			return
 		}
-		if c.epoch == epoch && c.knowsAllFiles() {
+		c.scheduleUpkeep()
+		if c.img.NumBrokers() == 0 || !c.knowsAllFiles() {
+			return
+		}
+		c.raiseMinISR()
+		if c.epoch == epoch { // a failed write makes the controller resign
 			c.widenInternalTopics()
-		}
-		if c.epoch == epoch {
-			c.scheduleUpkeep()
 		}
 	})
 }

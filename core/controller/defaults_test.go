@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/event"
 	"github.com/lockstep/lockstep/core/metadata"
 )
@@ -35,7 +36,7 @@ func withFile(file string, voters int, isBroker bool) func(*Config) {
 	return func(c *Config) {
 		c.Defaults = defaultsOf(file)
 		c.Defaults.Voters, c.Defaults.IsBroker = func() int { return voters }, isBroker
-		c.DefaultReplicationFactor = int16(valueAmong(c.Defaults.values, keyDefaultReplicas))
+		c.DefaultReplicationFactor = int16(valueAmong(c.Defaults.values, config.KeyDefaultReplicas))
 	}
 }
 
@@ -64,7 +65,7 @@ func (w *world) minISROf(resourceType int8, name string) string {
 }
 
 func TestDefaultReplicationFactor(t *testing.T) {
-	const waits, single = 0, keyOffsetsReplicas + "=1"
+	const waits, single = 0, config.KeyOffsetsReplicas + "=1"
 	for name, row := range map[string]struct {
 		controller        string
 		voters            int
@@ -83,10 +84,10 @@ func TestDefaultReplicationFactor(t *testing.T) {
 		"one controller":          {"", 1, false, []string{""}, waits, 1},
 		"three controllers":       {"", 3, false, []string{""}, waits, waits},
 		"an older broker":         {"", 3, false, []string{oldRelease}, 1, 1},
-		"a stated size":           {"", 1, false, []string{keyOffsetsReplicas + "=3"}, waits, waits},
-		"the brokers' own factor": {"", 1, false, []string{"", "", keyDefaultReplicas + "=2"}, 2, 2},
+		"a stated size":           {"", 1, false, []string{config.KeyOffsetsReplicas + "=3"}, waits, waits},
+		"the brokers' own factor": {"", 1, false, []string{"", "", config.KeyDefaultReplicas + "=2"}, 2, 2},
 		"the controller's own factor": {
-			keyDefaultReplicas + "=1", 1, false, []string{"", keyDefaultReplicas + "=2"}, 1, 1,
+			config.KeyDefaultReplicas + "=1", 1, false, []string{"", config.KeyDefaultReplicas + "=2"}, 1, 1,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -99,7 +100,7 @@ func TestDefaultReplicationFactor(t *testing.T) {
 					Topic: "t" + strconv.Itoa(i), NumPartitions: -1, ReplicationFactor: -1,
 				})
 				isWaiting := got.ErrorCode == kerr.InvalidReplicationFactor.Code &&
-					strings.Contains(*got.ErrorMessage, keyOffsetsReplicas)
+					strings.Contains(*got.ErrorMessage, config.KeyOffsetsReplicas)
 				if isWaiting != (want == waits) || !isWaiting && got.ReplicationFactor != want {
 					t.Errorf("creation %d: %d replicas and error %d, want %d replicas",
 						i, got.ReplicationFactor, got.ErrorCode, want)
@@ -107,6 +108,17 @@ func TestDefaultReplicationFactor(t *testing.T) {
 				w.runFor(w.cfg.SessionTimeout)
 			}
 		})
+	}
+}
+
+func TestClusterWithATopicDoesNotWaitForABrokerForEachVoter(t *testing.T) {
+	w := newWorld(t, withFile("", 3, false))
+	w.join("", 1)
+	w.runFor(w.cfg.SessionTimeout)
+	w.topic("first", 1)
+	got := w.create(kmsg.CreateTopicsRequestTopic{Topic: "t", NumPartitions: -1, ReplicationFactor: -1})
+	if got.ErrorCode != 0 || got.ReplicationFactor != 1 {
+		t.Errorf("%d replicas and error %d, want 1 replica", got.ReplicationFactor, got.ErrorCode)
 	}
 }
 

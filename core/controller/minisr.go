@@ -6,15 +6,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/metadata"
 )
 
 // A cluster with eligible leader replicas stores its min.insync.replicas as a dynamic default,
 // which wins over all files; see elrSafetyRecords. A stored 1 usually is the default of an older
 // release or of Apache Kafka, and then the controller raises it.
-
-// keyMinISRConfirmed is the dynamic default that marks a stored 1 as an operator's choice.
-const keyMinISRConfirmed = "min.insync.replicas.confirmed"
 
 func clusterConfig(key string, value *string) metadata.Record {
 	return &metadata.ConfigRecord{ResourceType: metadata.ResourceBroker, Name: key, Value: value}
@@ -47,7 +45,7 @@ func (c *Controller) firstMinISR(first *metadata.RegisterBrokerRecord) []metadat
 	}
 	value := valueAmong(first.Features, keyMinInsyncReplicas)
 	hasOwn := valueAmong(d.values, keyMinInsyncReplicas) > 0
-	if value == 0 || hasOwn || c.storedMinISR(metadata.ResourceBroker, "") != fullMinISR {
+	if value == 0 || hasOwn || c.storedMinISR(metadata.ResourceBroker, "") != config.FullMinISR {
 		return nil
 	}
 	return []metadata.Record{clusterConfig(keyMinInsyncReplicas, new(strconv.Itoa(value)))}
@@ -63,17 +61,17 @@ func (c *Controller) confirmMinISR(changes []metadata.Record) []metadata.Record 
 			continue
 		}
 		if value := r.(*metadata.ConfigRecord).Value; value != nil && numberOf(*value) == 1 {
-			return []metadata.Record{clusterConfig(keyMinISRConfirmed, new("true"))}
+			return []metadata.Record{clusterConfig(config.KeyMinISRConfirmed, new("true"))}
 		}
 		if c.isMinISRConfirmed() {
-			return []metadata.Record{clusterConfig(keyMinISRConfirmed, nil)}
+			return []metadata.Record{clusterConfig(config.KeyMinISRConfirmed, nil)}
 		}
 	}
 	return nil
 }
 
 func (c *Controller) isMinISRConfirmed() bool {
-	value, _ := c.img.ConfigValue(metadata.ResourceBroker, "", keyMinISRConfirmed)
+	value, _ := c.img.ConfigValue(metadata.ResourceBroker, "", config.KeyMinISRConfirmed)
 	return strings.EqualFold(strings.TrimSpace(value), "true")
 }
 
@@ -85,7 +83,7 @@ func (c *Controller) raiseMinISR() {
 		return
 	}
 	inFiles, _ := c.fileValues(keyMinInsyncReplicas)
-	value := cmp.Or(inFiles, fullMinISR)
+	value := cmp.Or(inFiles, config.FullMinISR)
 	if value == 1 {
 		return
 	}

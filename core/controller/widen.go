@@ -5,25 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/core/metadata"
 )
-
-// internalKeys are the broker keys with which an operator chooses an internal topic's replication.
-var internalKeys = []struct{ topic, replicas, minISR string }{
-	{"__consumer_offsets", keyOffsetsReplicas, keyMinInsyncReplicas},
-	{
-		"__transaction_state",
-		"transaction.state.log.replication.factor", "transaction.state.log.min.isr",
-	},
-	{
-		"__share_group_state",
-		"share.coordinator.state.topic.replication.factor", "share.coordinator.state.topic.min.isr",
-	},
-	{
-		remoteLogMetadata, "rlmm.config.remote.log.metadata.topic.replication.factor",
-		"rlmm.config.remote.log.metadata.topic.min.isr",
-	},
-}
 
 // widenedTogether is how many partitions of a topic get new replicas at a time.
 const widenedTogether = 10
@@ -37,12 +21,12 @@ func (c *Controller) widenInternalTopics() {
 	brokers := slices.DeleteFunc(c.usableBrokers(), func(b usableBroker) bool {
 		return b.fenced || c.isPresumedDown(b.id)
 	})
-	if len(brokers) < fullReplicas {
+	if len(brokers) < config.FullReplicas {
 		return
 	}
-	for _, keys := range internalKeys {
-		t := c.img.Topic(keys.topic)
-		if t == nil || c.isSetInAFile(keys.replicas) {
+	for _, keys := range config.InternalKeys {
+		t := c.img.Topic(keys.Topic)
+		if t == nil || c.isSetInAFile(keys.Replicas) {
 			continue
 		}
 		records := c.widenings(t, brokers)
@@ -50,9 +34,9 @@ func (c *Controller) widenInternalTopics() {
 			continue
 		}
 		note := fmt.Sprintf("adding replicas to %d partitions of %s, which has fewer than %d",
-			len(records), t.Name, fullReplicas)
-		if c.storedMinISR(metadata.ResourceTopic, t.Name) == 1 && !c.isSetInAFile(keys.minISR) {
-			raised := c.configRecords([]metadata.Record{topicMinISR(t.Name, fullMinISR)})
+			len(records), t.Name, config.FullReplicas)
+		if c.storedMinISR(metadata.ResourceTopic, t.Name) == 1 && !c.isSetInAFile(keys.MinISR) {
+			raised := c.configRecords([]metadata.Record{topicMinISR(t.Name, config.FullMinISR)})
 			records = append(raised, records...)
 		}
 		c.writeRaised(records, note)
@@ -67,11 +51,11 @@ func (c *Controller) widenings(t *metadata.Topic, brokers []usableBroker) (recor
 	var narrow []*metadata.Partition
 	for _, p := range t.Partitions {
 		switch a := assignmentOf(p); {
-		case len(p.ISR) < min(len(a.original()), fullMinISR):
+		case len(p.ISR) < min(len(a.original()), config.FullMinISR):
 			return nil
 		case a.isReassigning():
 			room--
-		case len(p.Replicas) < fullReplicas:
+		case len(p.Replicas) < config.FullReplicas:
 			narrow = append(narrow, p)
 		}
 	}
@@ -95,7 +79,7 @@ func (c *Controller) widened(p *metadata.Partition, brokers []usableBroker) []in
 		return count
 	}
 	inRandomOrder := newPlacer(c.rand, brokers).next(len(brokers))
-	for len(replicas) < fullReplicas {
+	for len(replicas) < config.FullReplicas {
 		replicas = append(replicas, slices.MinFunc(minus(inRandomOrder, replicas),
 			func(a, b int32) int { return cmp.Compare(inRackOf(a), inRackOf(b)) }))
 	}

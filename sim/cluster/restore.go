@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lockstep/lockstep/core"
+	"github.com/lockstep/lockstep/core/config"
 	"github.com/lockstep/lockstep/disk/simdisk"
 	"github.com/lockstep/lockstep/internal/admin/backup"
 	"github.com/lockstep/lockstep/sim/internal/simseam"
@@ -40,7 +41,7 @@ func (r *Restore) run() {
 		AcceptDeletions: true,
 	}
 	if !n.config.HasKafkaDefaults() {
-		o.Replicas = backup.UsualReplicas
+		o.Replicas = config.FullReplicas
 	}
 	for i, name := range backup.LogDirPaths(n.config) {
 		o.LogDirs = append(o.LogDirs, r.host.Dir(name, n.Disks()[i]))

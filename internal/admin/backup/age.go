@@ -49,8 +49,7 @@ func (r *restore) extendRetention(node *nodeConfig, now, written time.Time, dirs
 		if !deletes || !hasRecords || ms < 0 || age < ms/freshPart {
 			continue
 		}
-		isDefault := cfg.Chain("retention.ms")[0].Source == config.SourceDefault
-		if isDefault && now.Sub(written) < leastLife {
+		if cfg.RetainsFromWrite() && now.Sub(written) < leastLife {
 			continue
 		}
 		oldest, err := oldestSegmentTime(dirs, t)

@@ -15,11 +15,7 @@ import (
 // With Lockstep's defaults, a restored or promoted cluster is as safe as a new one, and deletes
 // nothing that its source would have kept.
 
-const (
-	offsetsRetentionKey = "offsets.retention.minutes"
-	// confirmedKey marks a cluster-wide min.insync.replicas=1 as an operator's choice.
-	confirmedKey = "min.insync.replicas.confirmed"
-)
+const offsetsRetentionKey = "offsets.retention.minutes"
 
 // dropSingleCopy removes the values min.insync.replicas=1 that a source has stored by itself, from
 // its defaults or the keys of a single node. The new cluster then takes them from its own files.
@@ -30,24 +26,22 @@ func dropSingleCopy(
 	if cfg.HasKafkaDefaults() {
 		return records
 	}
-	ownKeys := map[string]string{
-		config.TransactionState: "transaction.state.log.min.isr",
-		config.ShareGroupState:  "share.coordinator.state.topic.min.isr",
-	}
 	hasTwoReplicas := map[string]bool{}
 	for _, t := range topics {
 		hasTwoReplicas[t.Name] = len(t.Partitions) > 0 && len(t.Partitions[0].Replicas) == 2
 	}
-	isConfirmed := newNodeConfig(cfg, records).dynamic.Cluster[confirmedKey] == "true"
+	isConfirmed := newNodeConfig(cfg, records).dynamic.Cluster[config.KeyMinISRConfirmed] == "true"
 	return slices.DeleteFunc(records, func(r metadata.Record) bool {
 		c, _ := r.(*metadata.ConfigRecord)
-		if c == nil || c.Name != "min.insync.replicas" || deref(c.Value) != "1" {
+		if c == nil || c.Name != config.KeyMinISR || deref(c.Value) != "1" {
 			return false
 		}
 		if c.ResourceType == metadata.ResourceTopic {
-			key, isInternal := ownKeys[c.ResourceName]
-			value, _ := cfg.Value(key)
-			return (isInternal || hasTwoReplicas[c.ResourceName]) && value != "1"
+			if keys, _ := config.ReplicationKeysOf(c.ResourceName); keys.MinISR != config.KeyMinISR {
+				value, _ := cfg.Value(keys.MinISR)
+				return value != "1"
+			}
+			return hasTwoReplicas[c.ResourceName]
 		}
 		return c.ResourceType == metadata.ResourceBroker && c.ResourceName == "" && !isConfirmed
 	})

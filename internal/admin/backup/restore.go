@@ -189,12 +189,9 @@ func (r *restore) differenceWarnings(overrides []metadata.Record) []string {
 		"every controller is restored with the same log.* keys as this node"}
 }
 
-// UsualReplicas is the replication factor below which restore warns, if there are enough brokers.
-const UsualReplicas = 3
-
 // replicaWarnings names the topics with fewer replicas than the brokers allow.
 func (r *restore) replicaWarnings() []string {
-	allowed := min(len(r.nodes.brokers), UsualReplicas)
+	allowed := min(len(r.nodes.brokers), config.FullReplicas)
 	if r.o.Replicas >= allowed {
 		return nil
 	}

@@ -12,39 +12,10 @@ import (
 // A cluster of three brokers can lose a disk without losing a record, but only of the topics whose
 // acknowledged records are on two disks. If an operator has chosen fewer, that is only a note.
 
-const (
-	fullReplicas       = 3
-	minISRKey          = "min.insync.replicas"
-	confirmedKey       = minISRKey + ".confirmed" // an operator has chosen the cluster-wide 1
-	defaultReplicasKey = "default.replication.factor"
-	pageReplicas       = "docs/status.md#topics-with-too-few-copies"
-)
-
-// topicKeys are the broker keys from which a topic gets its replicas and its min.insync.replicas.
-type topicKeys struct{ replicas, minISR string }
-
-var internalKeys = map[string]topicKeys{
-	config.ConsumerOffsets: {offsetsReplicasKey, minISRKey},
-	config.TransactionState: {
-		"transaction.state.log.replication.factor", "transaction.state.log.min.isr",
-	},
-	config.ShareGroupState: {
-		"share.coordinator.state.topic.replication.factor", "share.coordinator.state.topic.min.isr",
-	},
-	"__remote_log_metadata": {
-		"rlmm.config.remote.log.metadata.topic.replication.factor",
-		"rlmm.config.remote.log.metadata.topic.min.isr",
-	},
-}
+const pageReplicas = "docs/status.md#topics-with-too-few-copies"
 
 // choiceKeys are the keys of Report.choices.
-func choiceKeys() []string {
-	keys := []string{config.KeyDefaults, defaultReplicasKey}
-	for _, k := range internalKeys {
-		keys = append(keys, k.replicas, k.minISR)
-	}
-	return keys
-}
+func choiceKeys() []string { return append(config.AllReplicationKeys(), config.KeyDefaults) }
 
 // copies is how many a topic keeps of its records.
 type copies struct {
@@ -69,11 +40,11 @@ func (r *Report) copiesOfTopics() (all []copies) {
 // lacksReplicas spares two replicas that are both needed for an acknowledgement, except of an
 // internal topic: no group or transaction should stop with one broker.
 func (c copies) lacksReplicas() bool {
-	_, isInternal := internalKeys[c.topic]
-	return c.replicas < fullReplicas && (c.replicas == 1 || c.minISR == 1 || isInternal)
+	_, isInternal := config.ReplicationKeysOf(c.topic)
+	return c.replicas < config.FullReplicas && (c.replicas == 1 || c.minISR == 1 || isInternal)
 }
 
-func (c copies) hasLowMinISR() bool { return c.replicas >= fullReplicas && c.minISR == 1 }
+func (c copies) hasLowMinISR() bool { return c.replicas >= config.FullReplicas && c.minISR == 1 }
 
 // allows reports whether the brokers' files have a key with at most a value.
 func (r *Report) allows(key string, value int) bool {
@@ -83,19 +54,19 @@ func (r *Report) allows(key string, value int) bool {
 
 // areReplicasChosen ignores the own min.insync.replicas=1 of two replicas: an upgrade sets it.
 func (r *Report) areReplicasChosen(c copies) bool {
-	if keys, isInternal := internalKeys[c.topic]; isInternal {
-		return r.allows(keys.replicas, c.replicas)
+	if keys, isInternal := config.ReplicationKeysOf(c.topic); isInternal {
+		return r.allows(keys.Replicas, c.replicas)
 	}
-	return r.allows(defaultReplicasKey, c.replicas) ||
-		c.replicas == 1 && c.ownMinISR && c.minISR == 1 || c.replicas == 2 && r.allows(minISRKey, 1)
+	return r.allows(config.KeyDefaultReplicas, c.replicas) ||
+		c.replicas == 1 && c.ownMinISR && c.minISR == 1 || c.replicas == 2 && r.allows(config.KeyMinISR, 1)
 }
 
 func (r *Report) isMinISRChosen(c copies) bool {
-	keys, isInternal := internalKeys[c.topic]
-	if c.ownMinISR && isInternal && keys.minISR != minISRKey { // the broker has set it
-		return r.allows(keys.minISR, 1)
+	keys, isInternal := config.ReplicationKeysOf(c.topic)
+	if c.ownMinISR && isInternal && keys.MinISR != config.KeyMinISR { // the broker has set it
+		return r.allows(keys.MinISR, 1)
 	}
-	return c.ownMinISR || r.allows(minISRKey, 1)
+	return c.ownMinISR || r.allows(config.KeyMinISR, 1)
 }
 
 // usableBrokers leaves out those that are being decommissioned.
@@ -110,7 +81,7 @@ func (r *Report) usableBrokers() (n int) {
 }
 
 func (r *Report) checkCopies() {
-	if r.usableBrokers() < fullReplicas {
+	if r.usableBrokers() < config.FullReplicas {
 		return
 	}
 	all := r.copiesOfTopics()
@@ -186,7 +157,7 @@ func (r *Report) replicaCommands(topics, all []copies) (commands []string) {
 	const flags, topicsAtOnce = "--replication-factor 3 --execute", 100
 	full := 0
 	for _, c := range all {
-		if c.replicas >= fullReplicas {
+		if c.replicas >= config.FullReplicas {
 			full++
 		}
 	}
@@ -203,7 +174,7 @@ func (r *Report) replicaCommands(topics, all []copies) (commands []string) {
 
 func (r *Report) minISRCommands(topics []copies) (commands []string) {
 	raise := func(entity string) string {
-		return r.command("kafka-configs.sh", "--alter "+entity+" --add-config "+minISRKey+"=2")
+		return r.command("kafka-configs.sh", "--alter "+entity+" --add-config "+config.KeyMinISR+"=2")
 	}
 	if slices.ContainsFunc(topics, func(c copies) bool { return !c.ownMinISR }) {
 		commands = append(commands, raise("--entity-type brokers --entity-default"))

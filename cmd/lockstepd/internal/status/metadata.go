@@ -103,17 +103,17 @@ func (s *survey) countReplicas() {
 func (s *survey) readMinISRs(via *connection) {
 	var topics []string
 	for _, p := range s.partitions {
-		if len(p.isr) < len(p.replicas) || len(s.Brokers) >= fullReplicas {
+		if len(p.isr) < len(p.replicas) || len(s.Brokers) >= config.FullReplicas {
 			topics = append(topics, p.topic)
 		}
 	}
 	found := map[string]describedConfig{}
-	err := eachConfig(via, kmsg.ConfigResourceTypeTopic, slices.Compact(topics), []string{minISRKey},
+	err := eachConfig(via, kmsg.ConfigResourceTypeTopic, slices.Compact(topics), []string{config.KeyMinISR},
 		func(topic string, c describedConfig) { found[topic] = c })
 	if errors.Is(err, kerr.TopicAuthorizationFailed) {
-		s.note(minISRKey + " of some topics: the user lacks DescribeConfigs on them")
+		s.note(config.KeyMinISR + " of some topics: the user lacks DescribeConfigs on them")
 	} else if err != nil {
-		s.skip(minISRKey, err)
+		s.skip(config.KeyMinISR, err)
 	}
 	for _, p := range s.partitions {
 		p.minISR, _ = strconv.Atoi(textOf(found[p.topic].Value)) // 0: unknown
@@ -124,7 +124,7 @@ func (s *survey) readMinISRs(via *connection) {
 // readChoices reads the file of the first broker that responds, if a topic has too few copies.
 func (s *survey) readChoices() {
 	hasFlaw := func(c copies) bool { return c.lacksReplicas() || c.hasLowMinISR() }
-	if s.usableBrokers() < fullReplicas || len(s.links) == 0 ||
+	if s.usableBrokers() < config.FullReplicas || len(s.links) == 0 ||
 		!slices.ContainsFunc(s.copiesOfTopics(), hasFlaw) {
 		return
 	}
@@ -140,9 +140,9 @@ func (s *survey) readChoices() {
 		})
 	if err == nil {
 		var marks map[string]string
-		marks, err = readConfig(s.links[id], kmsg.ConfigResourceTypeBroker, []string{""}, confirmedKey)
+		marks, err = readConfig(s.links[id], kmsg.ConfigResourceTypeBroker, []string{""}, config.KeyMinISRConfirmed)
 		if marks[""] == "true" {
-			s.choices[minISRKey] = "1"
+			s.choices[config.KeyMinISR] = "1"
 		}
 	}
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
@@ -200,13 +200,11 @@ func (s *survey) readOffsetsReplicas() {
 	}
 	for id, link := range s.links { // any broker will do
 		name := strconv.Itoa(int(id))
-		values, _ := readConfig(link, kmsg.ConfigResourceTypeBroker, []string{name}, offsetsReplicasKey)
+		values, _ := readConfig(link, kmsg.ConfigResourceTypeBroker, []string{name}, config.KeyOffsetsReplicas)
 		s.offsetsReplicas, _ = strconv.Atoi(values[name]) // 0: unknown
 		return
 	}
 }
-
-const offsetsReplicasKey = "offsets.topic.replication.factor"
 
 func (s *survey) readReassignments(via *connection) {
 	if s.noController != nil {

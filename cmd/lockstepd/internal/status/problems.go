@@ -11,6 +11,8 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/lockstep/lockstep/core/config"
 )
 
 // The pages of the manual that have the remedies.
@@ -267,7 +269,7 @@ func (r *Report) checkOffsetsTopic() {
 	r.add(Problem{
 		Kind: "no-offsets-topic", Severity: Error, Page: pageOneNode,
 		Text: "no consumer group can start, because __consumer_offsets cannot be created",
-		Cause: fmt.Sprintf("%s is %d, and the cluster has %s", offsetsReplicasKey, r.offsetsReplicas,
+		Cause: fmt.Sprintf("%s is %d, and the cluster has %s", config.KeyOffsetsReplicas, r.offsetsReplicas,
 			count(len(r.Brokers), "broker")),
 	})
 }
