@@ -107,6 +107,9 @@ func (s *sweeper) view() *sweep.View {
 		At: time.Duration(s.all.world.Now()), UnixMilli: s.Loop.UnixMilli(), Newest: c.NewestImage(),
 	}
 	active, hasLogins := c.Controller(), s.all.schedule.Options.Cluster.Login > 0
+	if active != nil {
+		_, v.QuorumEpoch = active.Broker.Raft().LeaderAndEpoch()
+	}
 	for _, n := range c.Machines {
 		if img := c.Image(n.ID); img != nil && n.Up() {
 			v.ClusterID = n.Broker.ClusterID()

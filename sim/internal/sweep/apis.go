@@ -237,6 +237,7 @@ var apis = map[kmsg.Key]api{
 	kmsg.EndQuorumEpoch:     {refine: staleEpochs},
 	kmsg.FetchSnapshot:      {refine: staleEpochs},
 	kmsg.DescribeQuorum:     {refine: aboutMetadataLog},
+	kmsg.UpdateRaftVoter:    {refine: refines(updateVoter)},
 	kmsg.Envelope:           {refine: refines(envelope)},
 	kmsg.BrokerRegistration: {refine: refines(registerBroker)},
 	kmsg.ControllerRegistration: {

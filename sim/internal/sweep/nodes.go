@@ -41,6 +41,13 @@ func staleEpochs(d *draw, req kmsg.Request) {
 	})
 }
 
+// updateVoter has the leader's epoch, so that the leader reads the request. It must then reject a
+// voter without a directory id.
+func updateVoter(d *draw, req *kmsg.UpdateRaftVoterRequest) {
+	req.CurrentLeaderEpoch, req.VoterDirectoryID = d.view.QuorumEpoch, [16]byte{}
+	d.invalid = append(d.invalid, req)
+}
+
 // envelope forwards a request that changes nothing, or one that may not be forwarded.
 func envelope(d *draw, req *kmsg.EnvelopeRequest) {
 	inner := pick[kmsg.Request](d,

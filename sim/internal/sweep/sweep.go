@@ -27,6 +27,8 @@ type View struct {
 	Newest    *metadata.Image // the newest committed image of a running node
 	Offset    int64           // of Newest
 	Nodes     []Node          // the running nodes
+
+	QuorumEpoch int32 // of the active controller; 0 if there is none
 }
 
 // Node is a running node.
