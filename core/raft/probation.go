@@ -353,8 +353,12 @@ func (p *probation) mayVoteFor(candidate int32, end SnapshotID, preVote bool) bo
 //  3. Voter 1 gets its volume back, and elects 3 in epoch 3 too.
 //
 // With an even number of voters, two majorities share a second voter, which remembers its vote. An
-// empty mount point is never a dynamic voter, because it lacks that voter's directory id.
-func (p *probation) isDispensable() bool { return p.n.history.version() == 0 && !p.isNeeded() }
+// empty mount point is never a dynamic voter, because it lacks that voter's directory id. A short
+// log is on no mount point, and may have lost the record that made the voters dynamic.
+func (p *probation) isDispensable() bool {
+	n := p.n
+	return n.history.version() == 0 && !n.committed.isShort(n.synced) && !p.isNeeded()
+}
 
 // fetchesAs is the id under which this node fetches. A leader ignores the progress of a replica
 // without an id, and there are two reasons to have none. The leader may be deposed, by a vote that

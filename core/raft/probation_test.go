@@ -164,6 +164,24 @@ func TestVoterOnProbationLeavesAnElectionToThoseThatRemember(t *testing.T) {
 	}
 }
 
+// The files still list three static voters, but the log has made two of them dynamic.
+func TestVoterThatLostTheLogOfAnUpgradeHelpsToElect(t *testing.T) {
+	c := newUpgradable(t, 15, true)
+	c.awaitCaughtUp()
+	c.run(time.Second)
+	c.upgrade()
+	c.mustChange(false, 2)
+	c.run(5 * time.Second)
+	for _, m := range c.machines {
+		m.stop(false)
+	}
+	c.machines[0].disk.Lose(metadataDir)
+	for _, m := range c.machines[:2] {
+		m.start(c.upgradable)
+	}
+	c.awaitLeader()
+}
+
 // Two disks of three are gone for good. The voter that has its own leads on, with the votes of the two others.
 func TestLastDiskOfThreeIsElected(t *testing.T) {
 	for seed := range uint64(10) {
