@@ -21,7 +21,11 @@ func (s *Setup) summary() string {
 	case 0:
 		text += ", " + words.Count(s.controllers(), "separate controller")
 	case s.brokers():
-		text += ", which are the controllers, too"
+		if both == 1 {
+			text += ", which is the controller, too"
+		} else {
+			text += ", which are the controllers, too"
+		}
 	default:
 		all := words.Count(s.controllers(), "controller")
 		text += fmt.Sprintf(" and %s, %d of them on the same machines", all, both)
