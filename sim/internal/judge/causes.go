@@ -2,7 +2,7 @@ package judge
 
 import "slices"
 
-// Defaults is the one definition of the settings under which P3, P5, P6 and P7 have no limits.
+// Defaults is the one definition of the settings under which P3, P6 and P7 have no limits.
 const Defaults = "three or more brokers whose files have only ids, addresses and directories, " +
 	"and so three replicas, min.insync.replicas=2 and flush.messages=1, also for the internal " +
 	"topics; acks=all and idempotence; the newest feature levels; any number of crashes and " +
@@ -10,8 +10,8 @@ const Defaults = "three or more brokers whose files have only ids, addresses and
 
 // DefaultGuarantee says in plain words what the Defaults give.
 const DefaultGuarantee = "With them, no acknowledged record or committed offset is lost, and " +
-	"P3, P5, P6 and P7 have no limits. However long a replica is " +
-	"down, a deleted key stays deleted, a retry is appended once, a read_committed consumer gets " +
+	"P3, P6 and P7 have no limits. However long a replica is " +
+	"down, a deleted key stays deleted, a read_committed consumer gets " +
 	"no aborted record, and a coordinator returns no outdated offset or assignment."
 
 // Cause is why a waiver can apply.
