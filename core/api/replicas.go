@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lockstep/lockstep/core/config"
+	"github.com/lockstep/lockstep/core/controller"
 	"github.com/lockstep/lockstep/core/metadata"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,7 +20,7 @@ func isDerived(key string) bool {
 
 func (s *Server) expectedBrokers() int {
 	img := s.Image()
-	return s.Config.ExpectedBrokers(img.NumBrokers(), img.NumTopics() > 0)
+	return s.Config.ExpectedBrokers(img.NumBrokers(), controller.HasClientTopics(img))
 }
 
 // derivesReplicas reports whether the default replication factor follows the number of brokers.

@@ -292,8 +292,8 @@ var BrokerKeys = withTieredKeys([]Key{
 	{Name: "offsets.topic.num.partitions", Type: Int, Default: "50", Min: 1, Max: math.MaxInt32, Doc: "Number of partitions of __consumer_offsets. Must not change once the topic exists."},
 	{
 		Name: KeyOffsetsReplicas, Type: Short, Default: "3", Min: 1, Max: math.MaxInt16,
-		Doc: "Replication factor of __consumer_offsets." + fewerBrokers + " A new cluster " +
-			"waits for this many brokers, or else for one for each voter.",
+		Doc: "Replication factor of __consumer_offsets." + fewerBrokers + " No topic gets a " +
+			"default replication factor before this many brokers have registered.",
 	},
 	{Name: "offsets.topic.segment.bytes", Type: Int, Default: "104857600", Min: 1024, Max: math.MaxInt32, Doc: "Segment size of __consumer_offsets."},
 	{Name: "process.roles", Type: List, Default: "broker,controller", Values: []string{"broker", "controller"}, Doc: "Roles of this node: broker, controller, or both."},

@@ -71,14 +71,14 @@ func (c *Config) NumVoters() int { return max(len(c.Voters), len(c.BootstrapServ
 
 // ExpectedBrokers is the number of brokers for which a topic gets its default replication factor.
 //
-// The registered brokers are too few while a new cluster starts. So a cluster without a topic
-// expects a broker for each voter, or as many as offsets.topic.replication.factor says. Files for a
-// single broker set that key, because Apache Kafka needs that.
-func (c *Config) ExpectedBrokers(registered int, hasTopics bool) int {
+// The registered brokers are too few while a new cluster starts. So the cluster expects as many as
+// offsets.topic.replication.factor says: files for a single broker set that key, because Apache
+// Kafka needs that. Otherwise it expects a broker for each voter until clients have a topic.
+func (c *Config) ExpectedBrokers(registered int, hasClientTopics bool) int {
 	switch {
 	case c.IsSet(KeyOffsetsReplicas):
 		return max(registered, int(c.long(KeyOffsetsReplicas)))
-	case hasTopics:
+	case hasClientTopics:
 		return max(registered, 1)
 	}
 	return max(registered, c.NumVoters(), 1)

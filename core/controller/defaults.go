@@ -115,8 +115,8 @@ func (c *Controller) awaitedMessage(awaited int) string {
 	if c.env.Loop.Now() < c.growsUntil {
 		text += "; a new cluster may stop waiting after broker.session.timeout.ms"
 	}
-	return fmt.Sprintf("%s. If that lasts and no other broker will start, set %s=%d on the brokers",
-		text, config.KeyOffsetsReplicas, max(registered, 1))
+	return fmt.Sprintf("%s. If that lasts and no other broker will start, set %s=%d on the "+
+		"brokers, or give the topic a replication factor", text, config.KeyOffsetsReplicas, max(registered, 1))
 }
 
 // awaitedBrokers is how many brokers must register before a topic gets the default replication
@@ -124,7 +124,7 @@ func (c *Controller) awaitedMessage(awaited int) string {
 //
 // It is offsets.topic.replication.factor, which files for a single broker set, or else the number
 // of voters. That may be too low, so a new cluster waits for more until no broker has joined for a
-// session. Once a cluster has a topic, the voters do not count: it may have fewer brokers for good.
+// session. Once clients have a topic, the voters do not count: there may be fewer brokers for good.
 //
 // Example 1: three combined nodes have Kafka's sample file, which sets that key to 1.
 // Example 2: three brokers have one separate controller, and no file sets that key.
@@ -141,10 +141,29 @@ func (c *Controller) awaitedBrokers() int {
 		return 1 // an older broker's file may set the key
 	case isGrowing:
 		return config.FullReplicas
-	case c.img.NumTopics() > 0:
+	case HasClientTopics(c.img):
 		return 1
 	}
 	return d.Voters()
+}
+
+// noteNewBroker has a new cluster wait for further brokers.
+func (c *Controller) noteNewBroker() {
+	if now := c.env.Loop.Now(); now < c.growsUntil || !HasClientTopics(c.img) {
+		c.growsUntil = now.Add(c.cfg.SessionTimeout)
+	}
+}
+
+// HasClientTopics reports whether a cluster has a topic that the brokers have not created for
+// themselves.
+func HasClientTopics(img *metadata.Image) bool {
+	others := img.NumTopics()
+	for _, keys := range config.InternalKeys {
+		if img.Topic(keys.Topic) != nil {
+			others--
+		}
+	}
+	return others > 0
 }
 
 // upkeepInterval is how often the controller looks for replication that is below the defaults.

@@ -111,13 +111,17 @@ func TestDefaultReplicationFactor(t *testing.T) {
 	}
 }
 
-func TestClusterWithATopicDoesNotWaitForABrokerForEachVoter(t *testing.T) {
+func TestOnlyATopicOfClientsEndsTheWaitForABrokerForEachVoter(t *testing.T) {
 	w := newWorld(t, withFile("", 3, false))
 	w.join("", 1)
 	w.runFor(w.cfg.SessionTimeout)
+	byDefault := kmsg.CreateTopicsRequestTopic{Topic: "t", NumPartitions: -1, ReplicationFactor: -1}
+	w.topic(config.ConsumerOffsets, 1)
+	if got := w.create(byDefault); got.ErrorCode != kerr.InvalidReplicationFactor.Code {
+		t.Errorf("after an internal topic: error %d, want a wait", got.ErrorCode)
+	}
 	w.topic("first", 1)
-	got := w.create(kmsg.CreateTopicsRequestTopic{Topic: "t", NumPartitions: -1, ReplicationFactor: -1})
-	if got.ErrorCode != 0 || got.ReplicationFactor != 1 {
+	if got := w.create(byDefault); got.ErrorCode != 0 || got.ReplicationFactor != 1 {
 		t.Errorf("%d replicas and error %d, want 1 replica", got.ReplicationFactor, got.ErrorCode)
 	}
 }

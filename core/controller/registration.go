@@ -43,8 +43,8 @@ func (c *Controller) RegisterBroker(req *kmsg.BrokerRegistrationRequest, done fu
 		c.sessions.remove(req.BrokerID)
 		c.recoveries.registered[req.BrokerID] = c.env.Loop.Now()
 	}
-	if old == nil && c.img.NumTopics() == 0 {
-		c.growsUntil = c.env.Loop.Now().Add(c.cfg.SessionTimeout)
+	if old == nil {
+		c.noteNewBroker()
 	}
 	records = append(append(records, r), c.firstMinISR(r)...)
 	resp := kmsg.NewPtrBrokerRegistrationResponse()

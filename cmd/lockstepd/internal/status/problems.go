@@ -26,7 +26,7 @@ const (
 	pageDiskSpace  = "docs/limits.md#disk-space"
 	pageHangs      = "docs/failover.md#a-disk-that-hangs"
 	pageRebalance  = "docs/rebalance.md"
-	pageOneNode    = "docs/running.md#configuration"
+	pageOneNode    = "docs/running.md#replication"
 )
 
 // diagnose fills in Problems, Notes and Totals. It does no I/O.
