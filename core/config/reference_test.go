@@ -36,8 +36,8 @@ func TestConfigurationPageHasEveryKey(t *testing.T) {
 
 const referenceHead = `# Configuration reference
 
-Names and values are Kafka's. So are the defaults, except [those that would lose records](running.md#durability), and those with
-which a node starts without a file: ´listeners´,
+The keys have Kafka's names and values. A key has Kafka's default, unless that [would lose records](running.md#durability)
+or a node needs another one to start without a file: ´listeners´,
 ´controller.listener.names´, ´process.roles´, ´node.id´ and ´log.dir´. [Running lockstepd](running.md#configuration) describes the
 file format. ´go test ./core/config -run Page -update´ generates this page.
 `

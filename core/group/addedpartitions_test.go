@@ -55,7 +55,7 @@ func (w *world) expectStarts(topic string, want ...int64) {
 	}
 }
 
-// expectStored lists all offsets of g, and so only those that have a record.
+// expectStored compares the offsets that group g has in records.
 func (w *world) expectStored(want ...int64) {
 	w.Helper()
 	var got []int64

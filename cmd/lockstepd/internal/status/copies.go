@@ -69,7 +69,7 @@ func (r *Report) isMinISRChosen(c copies) bool {
 	return c.ownMinISR || r.allows(config.KeyMinISR, 1)
 }
 
-// usableBrokers leaves out those that are being decommissioned.
+// usableBrokers counts the brokers that are not being decommissioned.
 func (r *Report) usableBrokers() (n int) {
 	for _, b := range r.Brokers {
 		isUsable := func(d Disk) bool { return !d.IsCordoned || d.takesNoWrites }

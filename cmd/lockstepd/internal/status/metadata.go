@@ -98,8 +98,8 @@ func (s *survey) countReplicas() {
 	slices.SortFunc(s.Brokers, func(a, b *Broker) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// readMinISRs reads min.insync.replicas of all topics. In a cluster that is too small for
-// checkCopies, it reads it only of those that are short of replicas.
+// readMinISRs reads min.insync.replicas of all topics. A cluster of fewer than three brokers needs
+// that value only for the topics that lack an in-sync replica.
 func (s *survey) readMinISRs(via *connection) {
 	var topics []string
 	for _, p := range s.partitions {
