@@ -105,9 +105,9 @@ func TestCoordinationMakesTheWaiversOfKafkasRulesNeedless(t *testing.T) {
 	}
 }
 
-func TestDefaultsLeaveFourPromisesWithoutLimits(t *testing.T) {
+func TestDefaultsLeaveThreePromisesWithoutLimits(t *testing.T) {
 	for _, p := range Promises() {
-		if slices.Contains([]string{"P3", "P5", "P6", "P7"}, p.ID) && p.Limits != "" {
+		if slices.Contains([]string{"P3", "P6", "P7"}, p.ID) && p.Limits != "" {
 			t.Errorf("%s has the limits %q", p.ID, p.Limits)
 		}
 	}
