@@ -3,6 +3,7 @@ package elections
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/lockstep/lockstep/core/event"
@@ -81,10 +82,14 @@ func (c *Checker) checkELR(
 	}
 	t := c.Configured(img, p.ID.Topic)
 	t.RF = len(reg.Replicas)
+	setting := minISRSetting(img, p.ID.Topic)
+	if stored, err := strconv.Atoi(setting[1]); err == nil && setting[0] == "" {
+		t.MinISR = stored // the controller may have raised it above what the run promises
+	}
 	before := c.written[p]
 	isr, elr, _ := strings.Cut(note, " elr=")
 	c.written[p] = registration{
-		true, n.ID, n.Incarnation, n.Term, t.EffectiveMinISR(), minISRSetting(img, p.ID.Topic),
+		true, n.ID, n.Incarnation, n.Term, t.EffectiveMinISR(), setting,
 		logmodel.ParseIDs(nil, isr), logmodel.ParseIDs(nil, elr),
 	}
 	cause := c.Did(n.ID, fmt.Sprintf("wrote partition epoch %d of %s", partitionEpoch, p.ID))
