@@ -9,9 +9,13 @@ import (
 
 // outageAndDisk stops all nodes at once and replaces the disks of one. Each node returns at a random
 // time before the end of the fault. The fault may exceed what min.insync.replicas tolerates: the
-// checkers then allow the loss of the records that no surviving disk holds.
+// checkers then allow the loss of the records that no surviving disk holds. A run with the defaults
+// allows no loss, so there it takes only one disk at a time.
 func (p *procedure) outageAndDisk(replaced *cluster.Node) bool {
 	if !p.mayExceedBudget() || !p.mayReplace(replaced) {
+		return false
+	}
+	if p.plan.Options.IsSafe() && !p.allows(p.strike, replaced) {
 		return false
 	}
 	size, nodes := p.strike.Fault.Size, p.cluster.Present()
